@@ -14,6 +14,7 @@ import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.config.source.LastGoodFile;
+import dev.mqttdq.config.source.LastKnownVariables;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.config.source.SpringSettings;
@@ -51,7 +52,7 @@ public final class ConfigurationLoader {
     private final ConfigurableEnvironment environment;
     private final ServiceProperties properties;
     private final ConfigMaps configMaps;
-    private final Function<String, @Nullable String> variables;
+    private final LastKnownVariables variables;
     private final Optional<ConfigFile> configFile;
     private final Optional<ConfigMapVersions> versions;
     private final Path dataDir;
@@ -79,7 +80,7 @@ public final class ConfigurationLoader {
             ConfigurableEnvironment environment, Function<String, @Nullable String> variables, boolean isService) {
         this.environment = environment;
         this.configMaps = new ConfigMaps(environment);
-        this.variables = variables;
+        this.variables = new LastKnownVariables(variables);
         this.properties = ServiceProperties.of(environment);
         this.configFile = nonBlank(properties.configFile()).map(file -> new ConfigFile(absolute(file)));
         this.dataDir = absolute(properties.dataDir());
@@ -268,10 +269,21 @@ public final class ConfigurationLoader {
                 .toList();
     }
 
+    /** The variables of the active configuration whose secret file was removed. Only they keep their last value. */
+    List<String> removedSecrets(Configuration active) {
+        variables.forgetAllExcept(active.variables().values().stream()
+                .flatMap(reference -> VariableReference.nameIn(reference).stream())
+                .collect(Collectors.toSet()));
+        return secretsDirectory().map(variables::removedFrom).orElse(List.of());
+    }
+
+    Optional<Path> secretsDirectory() {
+        return nonBlank(environment.getProperty(SecretFiles.DIRECTORY)).map(name -> Path.of(name.stripTrailing()));
+    }
+
     /** The name and the fingerprint of each variable's file. */
     Set<String> secretFingerprints() {
-        String directory = environment.getProperty(SecretFiles.DIRECTORY);
-        File[] files = directory == null ? null : new File(directory.stripTrailing()).listFiles();
+        File[] files = secretsDirectory().map(Path::toFile).map(File::listFiles).orElse(null);
         if (files == null) {
             return Set.of();
         }

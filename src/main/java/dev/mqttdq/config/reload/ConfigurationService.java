@@ -74,6 +74,7 @@ public final class ConfigurationService
     private volatile boolean holdClusterMode;
     private volatile boolean saving;
     private volatile List<String> unsetVariables = List.of();
+    private volatile List<String> secretWarnings = List.of();
     /** Whether cluster mode is active only because of {@link #holdClusterMode}. */
     private volatile boolean clusterModeHeld;
 
@@ -109,7 +110,7 @@ public final class ConfigurationService
 
     /** Call once all beans exist. Before that, Spring delays the refresh event, and listeners are missing. */
     public void startPolling() {
-        if (loader.configFile().isPresent()) {
+        if (loader.configFile().isPresent() || loader.secretsDirectory().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
                     () -> guarded(this::pollFile),
                     POLL_INTERVAL.toMillis(),
@@ -190,6 +191,7 @@ public final class ConfigurationService
                             + " removed users and former passwords stay active until you fix it");
         }
         pendingRestart().ifPresent(warnings::add);
+        warnings.addAll(secretWarnings);
         if (SiteIdentity.isCommon(active.nodeName()) && active.publishesNodeName()) {
             warnings.add("the node name '" + active.nodeName()
                     + "' is unlikely to be unique, but topics or client IDs contain it;"
@@ -432,6 +434,16 @@ public final class ConfigurationService
         save();
         source.poll();
         poller.poll();
+        warnOfRemovedSecrets();
+    }
+
+    private void warnOfRemovedSecrets() {
+        List<String> warnings = loader.removedSecrets(current()).stream()
+                .map(name -> "the secret file " + name + " was removed, and its last value stays in use until the next"
+                        + " start; restore the file, or remove the setting that refers to it")
+                .toList();
+        warnings.stream().filter(warning -> !secretWarnings.contains(warning)).forEach(log::warn);
+        secretWarnings = warnings;
     }
 
     /** Retries a candidate that lacked resources. A failed attempt is not a reload, so it is not reported again. */

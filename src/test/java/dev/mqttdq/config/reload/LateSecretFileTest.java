@@ -1,6 +1,7 @@
 package dev.mqttdq.config.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.testkit.WholeFile;
@@ -13,6 +14,7 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +65,34 @@ class LateSecretFileTest {
         Files.delete(secrets.resolve("EMQXDQ_SERVER"));
 
         assertThat(serverAfterPolls(3)).isEqualTo("first:1883");
+        assertThat(service.warnings()).singleElement().asString().contains("EMQXDQ_SERVER was removed");
+
+        WholeFile.write(secrets.resolve("EMQXDQ_OTHER"), "causes a reload");
+        assertThat(serverAfterPolls(3)).isEqualTo("first:1883");
+
+        write("second:1883");
+        assertThat(serverAfterPolls(2)).isEqualTo("second:1883");
+        assertThat(service.warnings()).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void filesArePolledWithoutAConfigurationFile() {
+        service.close();
+        ConfigurationLoader loader = new ConfigurationLoader(
+                ConfigurationSources.hocon("")
+                        .property("mqtt-dq.remotes.r.server", "${EMQXDQ_SERVER}")
+                        .property("MQTT_DQ_SECRETS_DIR", secrets.toString())
+                        .environment(),
+                this::variable);
+        assertThat(loader.configFile()).isEmpty();
+        service =
+                new ConfigurationService(loader, Executors.newSingleThreadScheduledExecutor(), InstantSource.system());
+        service.startPolling();
+
+        write("first:1883");
+
+        await().until(() -> serverAfterPolls(0).equals("first:1883"));
     }
 
     private void write(String server) {
