@@ -1,8 +1,12 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.message.Printable;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CRLException;
 import java.security.cert.CertificateFactory;
@@ -26,7 +30,13 @@ public final class RevocationLists {
     public static final RevocationLists NONE = new RevocationLists(List.of(), List.of());
 
     private static final String BEGIN = "-----BEGIN X509 CRL-----";
-    private static final Pattern BLOCK = Pattern.compile(BEGIN + "([^-]*+)(-----END X509 CRL-----)?");
+
+    /** A PEM block, or the start of a DER sequence with a long length, which never occurs in UTF-8 text. */
+    private static final Pattern LIST =
+            Pattern.compile(BEGIN + "(?<base64>[^-]*+)(?<end>-----END X509 CRL-----)?|\\x30[\\x81-\\x84]");
+
+    /** A parsed list takes up to 16 times its size, and a renewal holds two. Both must fit into half of the heap. */
+    private static final int HEAP_PER_BYTE = 64;
 
     private final List<X509CRL> lists;
     private final List<X509CRL> unverified;
@@ -45,8 +55,19 @@ public final class RevocationLists {
         } while (remaining.removeAll(revokedAuthorities));
     }
 
+    /** Reads a file for {@link #parse}, unless its lists could exhaust the heap. */
+    public static byte[] read(Path file, MemoryBudget memory) throws IOException {
+        long requiredHeap = Files.isRegularFile(file) ? Files.size(file) * HEAP_PER_BYTE : 0;
+        if (requiredHeap > memory.heapBytes()) {
+            throw new IOException(
+                    "it needs a heap of more than %d MB (now %d MB); raise -Xmx, or omit expired certificates"
+                            .formatted(requiredHeap >> 20, memory.heapBytes() >> 20));
+        }
+        return RegularFile.read(file);
+    }
+
     /**
-     * @param content any number of lists in PEM format, or one in DER format
+     * @param content any number of lists, each in PEM or DER format
      * @param authorities those of {@code ssl.cacertfile}
      * @throws GeneralSecurityException with a message for the operator
      */
@@ -56,16 +77,21 @@ public final class RevocationLists {
         String text = new String(content, StandardCharsets.ISO_8859_1);
         List<X509CRL> lists = new ArrayList<>();
         try {
-            // A sequence with a long length.
-            if (text.matches("(?s)\\x30[\\x81-\\x84].*")) {
-                lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(content)));
-            }
-            for (Matcher block = BLOCK.matcher(text); block.find(); ) {
-                if (block.group(2) == null) {
+            Matcher found = LIST.matcher(text);
+            int position = 0;
+            while (found.find(position)) {
+                if (found.group("base64") == null) {
+                    ByteArrayInputStream rest =
+                            new ByteArrayInputStream(content, found.start(), content.length - found.start());
+                    lists.add((X509CRL) factory.generateCRL(rest));
+                    position = content.length - rest.available();
+                } else if (found.group("end") == null) {
                     throw new CRLException("no end line");
+                } else {
+                    byte[] encoded = Base64.getMimeDecoder().decode(found.group("base64"));
+                    lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(encoded)));
+                    position = found.end();
                 }
-                byte[] encoded = Base64.getMimeDecoder().decode(block.group(1));
-                lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(encoded)));
             }
         } catch (CRLException | IllegalArgumentException e) {
             throw new CRLException("its revocation list is incomplete or damaged", e);

@@ -12,6 +12,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.config.value.CertificateExpiry.Role;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -105,7 +106,10 @@ public final class CredentialFiles {
                 .orElse(List.of());
         authorities.forEach(authority -> warnIfNear(CertificateExpiry.of(Listener.KEY, Role.CA, authority)));
         String key = Listener.KEY + ".ssl.crlfile";
-        load(key, ssl.crlfile(), file -> RevocationLists.parse(RegularFile.read(file), authorities))
+        load(
+                        key,
+                        ssl.crlfile(),
+                        file -> RevocationLists.parse(RevocationLists.read(file, MemoryBudget.OF_PROCESS), authorities))
                 .orElse(RevocationLists.NONE)
                 .warnings(key, Instant.now())
                 .forEach(warning -> notices.add(new Notice(Level.WARN, warning)));

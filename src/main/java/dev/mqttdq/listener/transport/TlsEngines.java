@@ -1,13 +1,13 @@
 package dev.mqttdq.listener.transport;
 
 import dev.mqttdq.config.PemFiles;
-import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.config.value.CertificateExpiry.Role;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.mqtt.transport.Causes;
@@ -123,7 +123,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             return false;
         }
         try {
-            byte[] content = RegularFile.read(file);
+            byte[] content = RevocationLists.read(file, MemoryBudget.OF_PROCESS);
             List<Object> input = List.of(ByteBuffer.wrap(content), authorities);
             if (input.equals(revocationInput)) {
                 return false;

@@ -5,17 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.RevocationLists;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import javax.net.ssl.SSLSession;
@@ -78,6 +82,43 @@ class ClientCertificatesTest {
                 .isTrue();
         assertThatThrownBy(() -> RevocationLists.parse(bytes(foreign + own.substring(0, 100)), List.of()))
                 .hasMessageContaining("incomplete");
+    }
+
+    @Test
+    void readsConcatenatedListsInAnyMixOfFormats() throws Exception {
+        List<Path> devices = List.of(
+                root.issue("a").certificate(),
+                root.issue("b").certificate(),
+                root.issue("c").certificate());
+        List<String> lists = new ArrayList<>();
+        for (Path device : devices) {
+            lists.add(root.revoke(HOUR, device));
+        }
+        for (int formats = 0; formats < 16; formats++) {
+            ByteArrayOutputStream file = new ByteArrayOutputStream();
+            for (int i = 0; i < lists.size(); i++) {
+                String pem = lists.get(i);
+                boolean isDer = ((formats >> i) & 1) == 1;
+                file.write(isDer ? Base64.getMimeDecoder().decode(pem.replaceAll("-----.*-----", "")) : bytes(pem));
+                file.write(bytes(formats < 8 ? "" : "\n"));
+            }
+
+            RevocationLists all = RevocationLists.parse(file.toByteArray(), List.of());
+
+            assertThat(read(devices.toArray(Path[]::new))).allMatch(all::isRevoked);
+            assertThatThrownBy(
+                            () -> RevocationLists.parse(Arrays.copyOf(file.toByteArray(), file.size() - 9), List.of()))
+                    .hasMessageContaining("incomplete");
+        }
+    }
+
+    @Test
+    void refusesAListThatDoesNotFitTheHeap() throws IOException {
+        Path file = Files.write(directory.resolve("large.crl"), new byte[1 << 20]);
+
+        assertThat(RevocationLists.read(file, new MemoryBudget(64 << 20))).hasSize(1 << 20);
+        assertThatThrownBy(() -> RevocationLists.read(file, new MemoryBudget(63 << 20)))
+                .hasMessageContaining("needs a heap of more than 64 MB");
     }
 
     @Test
