@@ -297,23 +297,31 @@ final class ConnectionConverter {
     private void convertSubscription(int qos) {
         remote.put("clientid_prefix", clientId + "-");
         remote.put("subscribe_qos", qos);
-        // Without an explicit version, MQTT 5 is tried first: like mosquitto's private bridge protocol, it keeps retain
-        // flags.
         use("bridge_protocol_version")
                 .filter(option -> !version(option).equals("v5"))
-                .ifPresent(option -> {
-                    remote.put("proto_ver", bidirectional ? "v5" : "v4");
-                    remote.comment(option.describe(
-                            bidirectional
-                                    ? "WARNING: bidirectional topics need MQTT 5"
-                                    : "subscribing with MQTT 3.1.1 loses retain flags; prefer v5"));
-                });
+                .ifPresent(this::convertOlderSubscriberVersion);
         convertKeepalive(remote);
         if (!remote.has("proto_ver", "v4")) {
             use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
         }
         use("bridge_session_expiry_interval").ifPresent(option -> remote.put("session_expiry_s", option.number(0)));
         use("cleansession").filter(Directive::isTrue).ifPresent(option -> remote.put("session_expiry_s", 0));
+    }
+
+    /** mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that. */
+    private void convertOlderSubscriberVersion(Directive option) {
+        if (bidirectional) {
+            remote.put("proto_ver", "v5");
+            remote.comment(option.describe("WARNING: bidirectional topics need MQTT 5"));
+        } else if (connection.last("try_private").map(Directive::isTrue).orElse(true)) {
+            remote.put("proto_ver", "auto");
+            remote.comment(option.describe(
+                    "WARNING: MQTT 5 is tried first; without it, incoming messages lose their retain flag"));
+        } else {
+            remote.put("proto_ver", "v4");
+            remote.comment(option.describe(
+                    "WARNING: incoming messages lose their retain flag, so retained values go stale; prefer auto"));
+        }
     }
 
     private HoconSection bridge(String suffix, Mapping mapping, List<TopicRule> group) {

@@ -174,9 +174,18 @@ class MosquittoImportTest {
     }
 
     @Test
+    void anIncomingBridgeKeepsTheRetainFlagAsThePrivateProtocolDoes() throws IOException {
+        for (String version : List.of("mqttv31", "mqttv311", "mqttv311;remote_clientid site")) {
+            assertThat(remote("topic spBv1.0/STATE/# in 1;bridge_protocol_version " + version)
+                            .protocol())
+                    .isEqualTo(BrokerSettings.SourceProtocol.AUTO);
+        }
+    }
+
+    @Test
     void keepsTheSubscriptionOptions() throws IOException {
         BrokerSettings remote = remote(
-                "topic a in 1;bridge_protocol_version mqttv311;keepalive_interval 20 # s;remote_username u;remote_password a #b;address ::1:1999 # lab");
+                "topic a in 1;bridge_protocol_version mqttv311;try_private false;keepalive_interval 20 # s;remote_username u;remote_password a #b;address ::1:1999 # lab");
 
         assertThat(remote.subscribeQos()).isEqualTo(Qos.AT_LEAST_ONCE);
         assertThat(remote.protoVer()).isEqualTo(ProtocolVersion.V4);
