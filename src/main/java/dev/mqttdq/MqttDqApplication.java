@@ -39,6 +39,11 @@ public class MqttDqApplication {
             System.setProperty("picocli.converters.excludes", "java\\.sql\\..*");
             System.exit(new CommandLine(System.in, System.out, System.err, SecretFiles.ofProcess()).run(args));
         }
+        if (System.getProperty("os.name", "").startsWith("Windows")) {
+            System.err.println("The service does not run on Windows, where Java cannot fsync a directory."
+                    + " Use WSL 2 or the container image; see docs/install/platforms.md");
+            System.exit(1);
+        }
         Service.run(args);
     }
 

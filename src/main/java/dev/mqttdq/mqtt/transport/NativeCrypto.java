@@ -4,10 +4,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.Provider;
 import java.security.Security;
 import java.util.Map;
 import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +67,9 @@ public final class NativeCrypto {
             Provider provider = load(
                     System.getProperty("os.name") + " " + System.getProperty("os.arch"),
                     Path.of(System.getProperty("java.io.tmpdir")));
+            if (tlsUsesGenericSecrets()) {
+                requireGenericSecrets(provider);
+            }
             Security.insertProviderAt(provider, 1);
             state = new State(provider.getInfo(), null);
         } catch (GeneralSecurityException e) {
@@ -100,6 +106,28 @@ public final class NativeCrypto {
             throw new GeneralSecurityException("this JVM rejects the native provider (" + e + ")", e);
         }
         return provider;
+    }
+
+    /** Updates of older releases do so too, once they have the hybrid key exchange of JEP 527. */
+    private static boolean tlsUsesGenericSecrets() {
+        return Runtime.version().feature() > 25
+                || Class.forName(Object.class.getModule(), "sun.security.ssl.HybridProvider") != null;
+    }
+
+    /** Performs the key agreement of a TLS 1.3 handshake, in which Java would not try another provider. */
+    static void requireGenericSecrets(Provider provider) throws GeneralSecurityException {
+        KeyPair keys = KeyPairGenerator.getInstance("EC", provider).generateKeyPair();
+        KeyAgreement agreement = KeyAgreement.getInstance("ECDH", provider);
+        agreement.init(keys.getPrivate());
+        agreement.doPhase(keys.getPublic(), true);
+        try {
+            agreement.generateSecret("Generic");
+        } catch (GeneralSecurityException e) {
+            throw new GeneralSecurityException(
+                    "the native provider does not support TLS 1.3 on Java " + Runtime.version() + " (" + e.getMessage()
+                            + ")",
+                    e);
+        }
     }
 
     private static Provider unpackAndLoad(String classifier, Path temporary)

@@ -32,6 +32,9 @@ class NativeCryptoTest {
         assertThat(encrypt(Cipher.getInstance("AES/GCM/NoPadding", provider)))
                 .isEqualTo(encrypt(Cipher.getInstance("AES/GCM/NoPadding", "SunJCE")));
         assertThat(temporary).isEmptyDirectory();
+        assertThatThrownBy(() -> NativeCrypto.requireGenericSecrets(provider))
+                .as("remove that check once the provider passes it")
+                .hasMessageContainingAll("does not support TLS 1.3", "Generic");
     }
 
     private static byte[] encrypt(Cipher cipher) throws GeneralSecurityException {
