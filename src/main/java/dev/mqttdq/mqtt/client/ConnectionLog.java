@@ -83,7 +83,8 @@ public final class ConnectionLog {
         }
         down.add(connection);
         open.remove(connection);
-        String why = String.valueOf(reason.getMessage());
+        // The line names the server itself, and the same failure at a fallback server is no new cause.
+        String why = String.valueOf(reason.getMessage()).replace(" at " + broker, "");
         // A refusal needs the operator, so an outage just before it does not delay the log line.
         boolean firstRefusal = reason.reason() == Reason.REASON_CODE && !refusalLogged;
         if (reason.reason() != Reason.CONNECT_FAILED && reason.reason() != Reason.REASON_CODE) {

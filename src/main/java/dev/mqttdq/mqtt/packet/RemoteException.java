@@ -4,9 +4,11 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.transport.Causes;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.proxy.ProxyConnectException;
 import java.io.EOFException;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
@@ -136,8 +138,17 @@ public class RemoteException extends RuntimeException {
         return new RemoteException(
                 Reason.CONNECT_FAILED,
                 0,
-                "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)),
+                "connection failed: " + proxy + broker.broker().hideIn(Causes.deepest(cause)) + location(broker, cause),
                 kind);
+    }
+
+    /** The operating system's errors, such as "Connection refused", name no address. */
+    private static String location(BrokerSettings broker, Throwable cause) {
+        boolean namesAddress = cause instanceof ProxyConnectException || cause instanceof ConnectTimeoutException;
+        if (namesAddress || !(cause instanceof ConnectException || cause instanceof NoRouteToHostException)) {
+            return "";
+        }
+        return broker.access().proxy() == null ? " at " + broker.broker() : " at the proxy";
     }
 
     public boolean isUntrustedCertificate() {
