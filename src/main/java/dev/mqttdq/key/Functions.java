@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.StringTokenizer;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
@@ -34,6 +35,7 @@ final class Functions {
                     "split",
                     new Function(2, 2, of -> split(of.get(0).text(), of.get(1).notEmpty()))),
             entry("topic_split", new Function(1, 1, of -> split(of.get(0).text(), new Node.Literal("/")))),
+            entry("tokens", new Function(2, 3, Functions::tokens)),
             entry("nth", new Function(2, 2, Functions::nth)),
             entry("coalesce", new Function(1, ANY, Functions::coalesce)),
             entry("iif", new Function(3, 3, Functions::iif)),
@@ -43,6 +45,7 @@ final class Functions {
     private static final Map<String, String> HASHES = new TreeMap<>(Map.of(
             "md5", "MD5",
             "sha", "SHA-1",
+            "sha1", "SHA-1",
             "sha224", "SHA-224",
             "sha256", "SHA-256",
             "sha384", "SHA-384",
@@ -77,8 +80,9 @@ final class Functions {
         if (function == null) {
             throw new KeyExpressionException(
                     position,
-                    "unknown function '" + name + "', the nearest known one is '"
-                            + NearestName.of(name, names()).orElseThrow() + "'");
+                    EmqxNames.problem(name)
+                            .orElseGet(() -> "unknown function '" + name + "', the nearest known one is '"
+                                    + NearestName.of(name, names()).orElseThrow() + "'"));
         }
         if (arguments.size() < function.least || arguments.size() > function.most) {
             throw new KeyExpressionException(
@@ -184,6 +188,29 @@ final class Functions {
                 from = at + between.length();
             }
             parts.add(whole.substring(from));
+            return parts;
+        };
+    }
+
+    /** Splits at each of the separator's characters, and omits empty parts. */
+    private static Node.Texts tokens(List<Argument> arguments) {
+        Node.Text text = arguments.get(0).text();
+        // A literal is short, which keeps the time linear in the text.
+        String separators = arguments.get(1).literal("the separator");
+        boolean atLineEnds = arguments.size() == 3;
+        if (atLineEnds && !arguments.get(2).literal("the option").equals("nocrlf")) {
+            throw arguments.get(2).error("the only option is 'nocrlf'");
+        }
+        String delimiters = atLineEnds ? separators + "\r\n" : separators;
+        return evaluation -> {
+            StringTokenizer tokens = new StringTokenizer(text.text(evaluation), delimiters);
+            List<String> parts = new ArrayList<>();
+            while (tokens.hasMoreTokens()) {
+                if (parts.size() == MAX_PARTS) {
+                    throw new KeyEvaluationException("a string has more than " + MAX_PARTS + " parts");
+                }
+                parts.add(tokens.nextToken());
+            }
             return parts;
         };
     }

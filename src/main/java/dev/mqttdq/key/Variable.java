@@ -73,8 +73,9 @@ enum Variable implements Node.Text {
         known.add(USER_PROPERTY_NAME);
         return new KeyExpressionException(
                 position,
-                "unknown variable '" + written + "', the nearest known one is '"
-                        + NearestName.of(full, known).orElseThrow() + "'");
+                EmqxNames.problem(full)
+                        .orElseGet(() -> "unknown variable '" + written + "', the nearest known one is '"
+                                + NearestName.of(full, known).orElseThrow() + "'"));
     }
 
     String qualifiedName() {

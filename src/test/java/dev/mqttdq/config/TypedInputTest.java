@@ -1,9 +1,11 @@
 package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.testkit.Commands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,6 +116,54 @@ class TypedInputTest {
             """)
     void namesWhatWasMeant(String key, String value, String advice) {
         assertThat(findings(key, value)).singleElement().asString().contains(advice);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            mq.enable = true | belongs at 'queues.enable'
+            mq.max_queue_count = 250 | belongs at 'queues.max_queue_count'
+            mq.gc_interval = 30m | belongs at 'queues.gc_interval'
+            mq.find_queue_retry_interval = 10s | belongs at 'queues.find_queue_retry_interval'
+            mq.auto_create.lastvalue = false | belongs at 'queues.auto_create.lastvalue'
+            mq.auto_create.regular = {} | belongs at 'queues.auto_create.regular'
+            mq.auto_create.regular.dispatch_strategy = random | 'queues.auto_create.regular.dispatch_strategy'
+            mq.regular_queue_retention_period = 1d | 'queues.declare.<name>.data_retention_period'
+            mq.quota.buffer_max_size = 1 | only tunes the internals of EMQX
+            queues.declare.q { topic_filter = q, local_max_inflight = 1 } | 'consumer_max_inflight'
+            queues.declare.q { topic_filter = q, ping_interval = 1s } | only tunes the internals of EMQX
+            listener.rules = [{ allow = true, topics = ["$share/jobs/jobs/#"] }] | as $queue/jobs,
+            listener.rules = [{ allow = true, topics = ["$queue/${cert_common_name}"] }] | write ${username}
+            """)
+    void namesTheEquivalentOfAnEmqxSetting(String text, String advice) {
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + text))).anyMatch(finding -> finding.contains(advice));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CN=pump-3", "/O=Plant/CN=pump-3", "subject=O = Plant, CN = pump-3"})
+    void aCertificateSubjectIsNoUserName(String subject) {
+        String listener = """
+                listener.ssl { certfile = c, keyfile = k, verify = verify_peer, cacertfile = ca }
+                listener.rules = [{ allow = false, username = "%s", publish = true, topics = ["#"] }]
+                """.formatted(subject);
+
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + listener)))
+                .anyMatch(finding -> finding.contains("remove CN="));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a:\n  b: {bcrypt}$2a$10$N9qo\n", "password: [a]b", "a: {b: {noop}x}"})
+    void aYamlValueThatBeginsWithABracketNeedsQuotes(String yaml) {
+        assertThatThrownBy(() -> ConfigFileFormats.parse("c.yaml", yaml))
+                .hasMessageContaining("quote a value that begins with");
+    }
+
+    @Test
+    void aVariableThatTheLocaleHasCorruptedIsNamed() {
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + "remotes.r.username = \"${EMQXDQ_USER}\"")
+                        .variable("EMQXDQ_USER", "gr\uFFFD\uFFFDn")))
+                .singleElement()
+                .asString()
+                .startsWith("remotes.r.username is corrupted");
     }
 
     /** The key {@code enable = false} of a bridge deletes its backlog. */

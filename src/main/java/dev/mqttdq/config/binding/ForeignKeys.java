@@ -35,6 +35,7 @@ final class ForeignKeys {
     private static final String TLS = "(ssl|tls|bridge)?";
     private static final String SWITCH = "(en|dis)abled?|active";
     private static final String NO_SUCH_SETTING = "remove it, because this section has no such setting";
+    private static final String EMQX_TUNING = "remove it, because it only tunes the internals of EMQX";
     private static final String BLOCK_NAME = "remove it, because the key of the block is its name";
 
     private static final List<Hint> OF_BROKER = List.of(
@@ -135,7 +136,12 @@ final class ForeignKeys {
             queue("(max)?(publish)?(retries|attempts)", "max_deliveries"),
             queue("visibilitytimeout", "ack_timeout"),
             queue("retry(delay|interval)", "redispatch_interval"),
-            queue("prefetch(count)?", "consumer_max_inflight"),
+            queue(
+                    "pinginterval|consumer(maxinactive|persistenceinterval)|busysessionretryinterval|streammax.*",
+                    EMQX_TUNING),
+            top("queues(statedb|messagedb|quota).*", EMQX_TUNING),
+            top("queuesregularqueueretentionperiod", "it belongs at 'queues.declare.<name>.data_retention_period'"),
+            queue("prefetch(count)?|localmaxinflight", "consumer_max_inflight"),
             queue("dlq", "dead_letter_queue"),
             queue(SWITCH + "|durable|persistent|qos", NO_SUCH_SETTING),
             new Hint(AutoCreate.class, "enabled?", "regular"),

@@ -73,6 +73,7 @@ final class KeyAdvice {
 
     private Optional<String> meaning() {
         return ofService()
+                .or(this::inEmqxQueueSection)
                 .or(this::foreign)
                 .or(this::misplacedBlock)
                 .or(this::typo)
@@ -88,6 +89,18 @@ final class KeyAdvice {
                 .filter(key -> plain(key).equals(plain(sought)))
                 .findFirst()
                 .map(key -> "unknown key here; it belongs at " + property(key));
+    }
+
+    /** EMQX's section {@code mq} is {@code queues} here. */
+    private Optional<String> inEmqxQueueSection() {
+        if (!isWhole() || !name.startsWith("mq.")) {
+            return Optional.empty();
+        }
+        String key = settings.key("queues" + name.substring("mq".length()));
+        return Optional.of(
+                settings.byKey().containsKey(key) || settings.isGroup(key)
+                        ? "unknown key here; it belongs at '" + key + "'"
+                        : new KeyAdvice(settings, key, value).text());
     }
 
     private Optional<String> foreign() {

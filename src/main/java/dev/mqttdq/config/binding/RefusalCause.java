@@ -1,10 +1,13 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.value.ProcessText;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -14,6 +17,7 @@ import java.util.regex.Pattern;
 final class RefusalCause {
 
     private static final Pattern PADDING = Pattern.compile("^[\\s\\p{Z}\\p{Cf}]+|[\\s\\p{Z}\\p{Cf}]+$");
+    private static final Pattern SHARED_SUBSCRIPTION = Pattern.compile("\\$share/([\\w.+#${}-]{1,255})");
     private static final Pattern QUOTES = Pattern.compile("^[\"'“”‘’„]|[\"'“”‘’]$");
     private static final Pattern DIGIT_SEPARATOR = Pattern.compile("(?<=\\d)[,._' ](?=\\d{3}(?!\\d))");
 
@@ -36,7 +40,21 @@ final class RefusalCause {
 
     private RefusalCause() {}
 
-    static Optional<String> of(Setting setting, Object value, boolean fromVariable) {
+    /** The parser's message, with the likely cause. */
+    static String describe(IllegalArgumentException refusal, Setting setting, Object value, boolean fromVariable) {
+        String message = String.valueOf(refusal.getMessage());
+        Matcher shared = SHARED_SUBSCRIPTION.matcher(value.toString());
+        if (setting.component().getDeclaringRecord() == MessageQueuesSettings.Rule.class && shared.find()) {
+            String queue = fromVariable ? "<name>" : shared.group(1);
+            return "must name a queue as $queue/" + queue + ", which also covers its $share/ subscriptions";
+        }
+        return message
+                + of(setting, value, fromVariable)
+                        .map(cause -> " (" + cause + ")")
+                        .orElse("");
+    }
+
+    private static Optional<String> of(Setting setting, Object value, boolean fromVariable) {
         SettingType type = Objects.requireNonNull(setting.type());
         if (value instanceof List<?> && !type.isList()) {
             return Optional.of("it takes one value, not a list");
@@ -46,6 +64,9 @@ final class RefusalCause {
                     isPasswordHash(setting)
                             ? "a dot in a user name starts a block of keys; quote the name, as in users.\"pump.3\""
                             : "it takes one value, not a block of keys");
+        }
+        if (ProcessText.isCorrupted(value.toString())) {
+            return Optional.of("it " + ProcessText.problem());
         }
         Optional<String> placeholder = StrayPlaceholders.in(setting, value, fromVariable);
         if (placeholder.isPresent() || !(value instanceof String text) || text.length() > LONGEST) {

@@ -8,6 +8,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.NearestName;
@@ -325,10 +326,10 @@ public final class SettingsReader {
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;
             Object shown = isSecret ? null : variables.getOrDefault(key, String.valueOf(raw));
-            String cause = RefusalCause.of(setting, Objects.requireNonNull(value), variables.containsKey(key))
-                    .map(phrase -> " (" + phrase + ")")
-                    .orElse("");
-            findings.refuse(key, shown, e.getMessage() + cause);
+            findings.refuse(
+                    key,
+                    shown,
+                    RefusalCause.describe(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
         }
         return setting.required() || isOptional ? type.standIn() : parsed(setting, byDefault(setting, item), key);
     }
@@ -338,6 +339,9 @@ public final class SettingsReader {
             return;
         }
         boolean fromVariable = variables.containsKey(key);
+        if (ProcessText.isCorrupted(written.toString())) {
+            findings.warn(key + " " + ProcessText.problem());
+        }
         StrayPlaceholders.in(setting, written, fromVariable).ifPresent(phrase -> findings.warn(key + " " + phrase));
         UnitWarnings.of(setting, written, parsed)
                 .map(phrase -> fromVariable ? "has an implausible or ambiguous unit in its variable" : phrase)

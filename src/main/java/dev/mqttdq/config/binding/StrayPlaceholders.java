@@ -55,6 +55,9 @@ final class StrayPlaceholders {
     private static final Pattern HOST =
             Pattern.compile("(?i)h|n|host_?name|host|computername|(mqtt[_-]?dq[_.])?node([_-]?name)?|site(_?name)?");
 
+    private static final Pattern CERTIFICATE_NAME = Pattern.compile(
+            "(?i)((cert(ificate)?|client|peer|ssl|tls|x509|subject)[_.-]?)*(cn|dn|common[_-]?name|subject)");
+
     private StrayPlaceholders() {}
 
     /**
@@ -132,6 +135,9 @@ final class StrayPlaceholders {
         }
         if (setting.byDefault().equalsIgnoreCase("${" + name + "}")) {
             return "write " + setting.byDefault();
+        }
+        if (isOfRule(setting) && CERTIFICATE_NAME.matcher(name).matches()) {
+            return "write ${username}, which is the common name of a client certificate";
         }
         if (name.matches("(?i)u|c|user(_?name)?|client(_?id)?")) {
             if (isOfRule(setting)) {

@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.parser.ParserException;
 
 /**
  * Parses a configuration file as HOCON (which includes JSON) or YAML 1.1. A known file extension selects the format;
@@ -141,7 +143,17 @@ public final class ConfigFileFormats {
         return line + "must be valid YAML: " + yamlCause(failure);
     }
 
+    /** Whether the parser stopped right behind a closing bracket, as in an unquoted <code>{bcrypt}$2a$…</code>. */
+    private static boolean followsBracket(@Nullable Mark mark) {
+        return mark != null && mark.getPointer() > 0 && "}]".indexOf(mark.getBuffer()[mark.getPointer() - 1]) >= 0;
+    }
+
     private static String yamlCause(YAMLException failure) {
+        if (failure instanceof ParserException parser
+                && !parser.getProblem().contains("<stream end>")
+                && followsBracket(parser.getProblemMark())) {
+            return "text follows a closing bracket; quote a value that begins with '{' or '['";
+        }
         String problem = failure instanceof MarkedYAMLException marked
                 ? marked.getContext() + " " + marked.getProblem()
                 : String.valueOf(failure.getMessage());

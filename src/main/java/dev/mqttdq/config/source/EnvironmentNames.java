@@ -42,7 +42,7 @@ public final class EnvironmentNames {
     /** The variables that the service itself, the launcher and the commands read. */
     private static final List<String> READ_ELSEWHERE = Stream.concat(
                     ServiceProperties.byKey().keySet().stream().map(key -> key.replaceAll("[.-]", "_")),
-                    Stream.of("secrets_dir", "cache_dir", "low_memory", "url"))
+                    Stream.of("secrets_dir", "cache_dir", "low_memory", "url", "cacert"))
             .toList();
 
     /** Kubernetes sets these in every pod for a Service whose name starts with {@code mqtt-dq}. */

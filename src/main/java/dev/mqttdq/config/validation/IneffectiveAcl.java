@@ -25,6 +25,9 @@ final class IneffectiveAcl {
     /** The wildcards of shells, regular expressions and MQTT. A + or # within a name is likely to be literal. */
     private static final Pattern PATTERN = Pattern.compile("[*?]|^\\^|(^|[-_/.])[#+]$");
 
+    /** A certificate's subject, as Java or OpenSSL prints it. */
+    private static final Pattern SUBJECT = Pattern.compile("(?i)(^|[,/=\\s])(CN|commonName) *=");
+
     private IneffectiveAcl() {}
 
     static void warn(Configuration configuration, Findings findings) {
@@ -93,7 +96,10 @@ final class IneffectiveAcl {
             return Optional.of("has no effect, because no client can match its username and clientid; correct them");
         }
         if (listener.ssl().requiresClientCertificate()) {
-            return Optional.empty();
+            return Optional.ofNullable(username)
+                    .filter(name -> !isAccount && SUBJECT.matcher(name).find())
+                    .map(name -> "matches no intended client, because the user name of a certificate is its common"
+                            + " name alone; remove CN= and the other parts of the subject");
         }
         if (username != null && !isAccount && !ClientPlaceholders.occurIn(username)) {
             return Optional.of("has no effect, because its username is not in listener.users; "
