@@ -20,7 +20,8 @@ COPY --from=build /build/extracted/application/ ./
 RUN java -Xlog:cds=error -XX:ArchiveClassesAtExit=mqtt-dq.jsa -Dspring.context.exit=onRefresh -jar mqtt-dq.jar \
     && test -s mqtt-dq.jsa && rm -rf data && chmod 0755 /usr/local/bin/mqtt-dq
 # Without the two MALLOC settings, glibc keeps the freed buffers of large messages, separately for each thread.
-ENV MQTT_DQ_DATA_DIR=/data MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=1048576
+# Java decodes arguments and variables by the locale.
+ENV MQTT_DQ_DATA_DIR=/data LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=1048576
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 8081

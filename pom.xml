@@ -1010,6 +1010,7 @@
                 </jvmFlags>
                 <environment>
                   <MQTT_DQ_DATA_DIR>/data</MQTT_DQ_DATA_DIR>
+                  <LC_ALL>C.UTF-8</LC_ALL>
                   <MALLOC_ARENA_MAX>2</MALLOC_ARENA_MAX>
                   <MALLOC_MMAP_THRESHOLD_>1048576</MALLOC_MMAP_THRESHOLD_>
                 </environment>

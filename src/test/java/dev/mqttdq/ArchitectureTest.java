@@ -147,7 +147,7 @@ class ArchitectureTest {
                 .extracting(JavaClass::getName)
                 .contains(ROOT + ".cli.StatusCommand")
                 .allMatch(Pattern.compile(
-                                "(dev.mqttdq|java|org.jspecify|picocli|tools.jackson.(core|databind)|com.fasterxml.jackson.annotation)[.].*")
+                                "(dev.mqttdq|java|javax.net|org.jspecify|picocli|tools.jackson.(core|databind)|com.fasterxml.jackson.annotation)[.].*")
                         .asMatchPredicate());
     }
 

@@ -2,11 +2,13 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.NodeOption;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -27,6 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "check", description = "Validate a configuration file and its certificates.")
 final class CheckCommand implements Callable<Integer> {
@@ -49,6 +52,9 @@ final class CheckCommand implements Callable<Integer> {
             description = "Include Spring properties and environment variables, as the service does.")
     boolean withEnvironment;
 
+    @Option(names = "--json", description = "Print JSON.")
+    boolean json;
+
     @Mixin
     NodeOption node = new NodeOption();
 
@@ -68,6 +74,9 @@ final class CheckCommand implements Callable<Integer> {
                     ? DeploymentCheck.load(file, propertiesWithNode(), terminal.variables())
                     : ConfigurationLoader.ofFile(file, node.name(), terminal.variables());
         } catch (InvalidConfigurationException e) {
+            if (json) {
+                return printJson(e.problems(), List.of(), List.of());
+            }
             throw CommandFailure.invalid(file, e);
         }
         List<Notice> notices = new ArrayList<>(configuration.notices());
@@ -84,6 +93,9 @@ final class CheckCommand implements Callable<Integer> {
             notices.add(new Notice(Level.WARN, file + ConfigFile.IS_EMPTY));
         }
         notices.addAll(CredentialFiles.check(configuration));
+        if (json) {
+            return printJson(List.of(), notices, configuration.notes());
+        }
         report(notices, terminal);
         configuration.notes().forEach(note -> terminal.err().println("note: " + note));
         if (strict && !notices.isEmpty()) {
@@ -96,6 +108,17 @@ final class CheckCommand implements Callable<Integer> {
                         configuration.bridges().size(),
                         configuration.remotes().size());
         return ExitCode.OK;
+    }
+
+    /** The problems have the same fields as in the REST API. Returns the exit code. */
+    private int printJson(List<Problem> problems, List<Notice> warnings, List<String> notes) {
+        boolean valid = problems.isEmpty() && (!strict || warnings.isEmpty());
+        ObjectNode result = Json.object().put("file", file.toString()).put("valid", valid);
+        result.putPOJO("problems", problems);
+        result.putPOJO("warnings", warnings.stream().map(Notice::text).toList());
+        result.putPOJO("notes", notes);
+        terminal.out().println(Json.pretty(result));
+        return valid ? ExitCode.OK : ExitCode.INVALID;
     }
 
     private List<String> propertiesWithNode() {

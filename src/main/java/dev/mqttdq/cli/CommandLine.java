@@ -3,6 +3,7 @@ package dev.mqttdq.cli;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.version.BuildInfo;
@@ -116,6 +117,22 @@ public final class CommandLine {
     }
 
     public int run(String... arguments) {
+        for (int index = 0; index < arguments.length; index++) {
+            // In a UTF-8 locale, the user may be selecting a topic that does contain U+FFFD.
+            if (ProcessText.isCorrupted(arguments[index]) && !ProcessText.isUtf8Locale()) {
+                terminal.err().println("Argument " + (index + 1) + " " + ProcessText.problem() + ".");
+                return ExitCode.USAGE;
+            }
+        }
+        int exitCode = execute(arguments);
+        if (terminal.out().checkError()) {
+            terminal.err().println("Cannot write to standard output; the output is incomplete.");
+            return ExitCode.INVALID;
+        }
+        return exitCode;
+    }
+
+    private int execute(String... arguments) {
         List<String> ordered = new ArrayList<>(List.of(arguments));
         int command = arguments.length > 0 && arguments[0].startsWith("--") ? indexOfCommand(ordered) : -1;
         if (command > 0) {
@@ -196,7 +213,7 @@ public final class CommandLine {
 
     @Command(name = "help", description = "Show the help of a command.")
     int help(@Parameters(paramLabel = "COMMAND", description = "Command name.") @Nullable List<String> command) {
-        return run(Stream.concat(Stream.ofNullable(command).flatMap(List::stream), Stream.of("--help"))
+        return execute(Stream.concat(Stream.ofNullable(command).flatMap(List::stream), Stream.of("--help"))
                 .toArray(String[]::new));
     }
 

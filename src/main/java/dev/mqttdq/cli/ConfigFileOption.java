@@ -3,6 +3,7 @@ package dev.mqttdq.cli;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ServiceProperties;
+import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.PrivateFiles;
 import java.io.IOException;
@@ -43,6 +44,7 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                 .forEach(name ->
                         log.warn("Unknown option {}; settings have the form --mqtt-dq.NAME=VALUE, see --help", name));
         warnOfStrayArguments(event.getArgs());
+        warnOfCorruptedText(event.getArgs());
         fromArguments(List.of(event.getArgs()))
                 .or(() -> isService(event) ? defaultFile(environment) : Optional.empty())
                 .ifPresent(file -> environment
@@ -57,6 +59,18 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                 .forEach(index -> log.warn(
                         "Ignoring argument {}, which is neither a command nor of the form --NAME=VALUE; see --help",
                         index + 1));
+    }
+
+    /** Covers Spring's own properties, such as the operator's password, which the binder never sees. */
+    private static void warnOfCorruptedText(String[] arguments) {
+        IntStream.range(0, arguments.length)
+                .filter(index -> ProcessText.isCorrupted(arguments[index]))
+                .forEach(index -> log.warn("Argument {} {}", index + 1, ProcessText.problem()));
+        System.getenv().forEach((name, value) -> {
+            if (name.matches("(MQTT_?DQ|SPRING|SERVER|MANAGEMENT)_.*") && ProcessText.isCorrupted(value)) {
+                log.warn("The variable {} {}", name, ProcessText.problem());
+            }
+        });
     }
 
     /** Other Spring applications, such as the one behind {@code check}, must not create files. */

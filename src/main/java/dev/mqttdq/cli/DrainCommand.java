@@ -2,6 +2,7 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.LocalPort;
 import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Suitable for a preStop hook: the exit code alone gives the result. */
@@ -48,6 +50,9 @@ final class DrainCommand implements Callable<Integer> {
     @Option(names = "--https", description = "Connect with TLS.")
     boolean https;
 
+    @Mixin
+    ServiceClient.CaCert cacert = new ServiceClient.CaCert();
+
     DrainCommand(Terminal terminal) {
         this.terminal = terminal;
         out = terminal.out();
@@ -60,7 +65,8 @@ final class DrainCommand implements Callable<Integer> {
                 number("--port", port != null ? port : terminal.variable("MANAGEMENT_SERVER_PORT", "8081"), 65_535);
         try {
             return drain(
-                    new ServiceClient(terminal, (https ? "https" : "http") + "://localhost:" + portNumber), seconds);
+                    LocalPort.MANAGEMENT.client(terminal, Integer.toString(portNumber), cacert.file(terminal), https),
+                    seconds);
         } catch (CommandFailure e) {
             // Hooks expect this exit code for every HTTP error.
             throw new CommandFailure(ExitCode.UNREACHABLE, String.valueOf(e.getMessage()), e);

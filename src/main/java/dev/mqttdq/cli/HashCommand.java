@@ -2,16 +2,14 @@ package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.PasswordPrompt;
 import dev.mqttdq.cli.support.Terminal;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 import picocli.CommandLine.Command;
 
 /** Reads standard input, because other users can see a process's arguments. */
-@Command(name = "hash", description = "Print the bcrypt hash of a password from standard input.")
+@Command(name = "hash", description = "Print the bcrypt hash of a password from a prompt or standard input.")
 final class HashCommand implements Runnable {
 
     private final Terminal terminal;
@@ -23,8 +21,7 @@ final class HashCommand implements Runnable {
     @Override
     public void run() {
         try {
-            String password =
-                    new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
+            String password = PasswordPrompt.read(terminal);
             if (password == null || password.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, "Expected a password on standard input.");
             }

@@ -16,6 +16,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -29,7 +30,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-@Command(name = "messages", description = "List, export, resend or replay a running service's messages.")
+@Command(name = "messages", description = "List, export, delete, resend or replay a running service's messages.")
 final class MessagesCommand {
 
     /** The IDs of one page must fit into a request line. */
@@ -49,8 +50,16 @@ final class MessagesCommand {
         @Option(names = "--queue", description = "NAME is a message queue.")
         boolean queue;
 
-        @Option(names = "--topic", paramLabel = "FILTER", description = "Topic filter (default: all messages).")
-        String topic = "#";
+        @Option(
+                names = "--topic",
+                paramLabel = "FILTER",
+                description = "Topic filter (default, except for delete: all).")
+        @Nullable
+        String topic;
+
+        String filter() {
+            return Objects.requireNonNullElse(topic, "#");
+        }
 
         String path() {
             return (queue ? ServiceClient.API + "/queue/" : ServiceClient.BRIDGE_API + "/bridges/")
@@ -58,7 +67,7 @@ final class MessagesCommand {
         }
 
         String query(boolean dead) {
-            return "?state=" + (dead ? "dead" : "waiting") + "&topic=" + ServiceClient.encode(topic);
+            return state(dead) + "&topic=" + ServiceClient.encode(filter());
         }
     }
 
@@ -116,7 +125,7 @@ final class MessagesCommand {
                     ExitCode.USAGE, "--delivered, --from and --to cannot be combined with --dead or --queue.");
         }
         String path = kept
-                ? selection.path().replaceFirst("/messages$", "/replay/export") + range.query(selection.topic)
+                ? selection.path().replaceFirst("/messages$", "/replay/export") + range.query(selection.filter())
                 : selection.path() + "/export" + selection.query(dead);
         long count = 0;
         try (BufferedReader lines = new BufferedReader(
@@ -159,13 +168,38 @@ final class MessagesCommand {
             if (start > 0) {
                 terminal.err().println("Resending: " + start + " of " + ids.size());
             }
-            String query = ids.subList(start, Math.min(ids.size(), start + PAGE_SIZE)).stream()
-                    .map(id -> "id=" + ServiceClient.encode(id))
-                    .collect(Collectors.joining("&"));
-            resent += Responses.read(service.post(selection.path() + "/resend?" + query, ""), Resent.class)
+            resent += Responses.read(service.post(selection.path() + "/resend?" + idPage(ids, start), ""), Resent.class)
                     .resent();
         }
         terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
+    }
+
+    @Command(name = "delete", description = "Delete queued messages that are not in flight, or dead letters.")
+    void delete(
+            @Mixin Selection selection,
+            @Option(names = "--dead", description = "Select dead letters.") boolean dead,
+            @Option(names = "--id", paramLabel = "ID", description = "Delete this message; can be repeated.") @Nullable
+                    List<String> ids) {
+        // An unset shell variable must not select all messages.
+        if ((ids == null) == (selection.topic == null) || selection.filter().isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "Specify either --topic or --id. --topic='#' deletes all messages.");
+        }
+        List<String> queries = new ArrayList<>();
+        if (ids == null) {
+            queries.add(selection.query(dead));
+        } else {
+            for (int start = 0; start < ids.size(); start += PAGE_SIZE) {
+                queries.add(state(dead) + "&" + idPage(ids, start));
+            }
+        }
+        ServiceClient service = selection.address.client(terminal);
+        long deleted = 0;
+        for (String query : queries) {
+            deleted += Responses.read(service.send("DELETE", selection.path() + query, null), Deleted.class)
+                    .deleted();
+        }
+        terminal.out().println("Deleted " + deleted + (ids == null ? "" : " of " + ids.size()) + " messages.");
     }
 
     @Command(name = "delete-kept", description = "Delete the copies that a bridge keeps for a replay.")
@@ -184,6 +218,16 @@ final class MessagesCommand {
                 address.client(terminal).send("DELETE", path + range.query(topic == null ? "#" : topic), null);
         terminal.out()
                 .println("Deleted " + Responses.read(result, Deleted.class).deleted() + " kept messages.");
+    }
+
+    private static String state(boolean dead) {
+        return dead ? "?state=dead" : "?state=waiting";
+    }
+
+    private static String idPage(List<String> ids, int start) {
+        return ids.subList(start, Math.min(ids.size(), start + PAGE_SIZE)).stream()
+                .map(id -> "id=" + ServiceClient.encode(id))
+                .collect(Collectors.joining("&"));
     }
 
     private static MessageView read(JsonNode message) {

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 class CommandLineTest {
 
@@ -360,6 +362,46 @@ class CommandLineTest {
                 .run("import", file("connection a\naddress h\ntopic tür/#"));
 
         assertThat(text(out)).contains("tür/#");
+    }
+
+    @Test
+    void aFailedWriteFailsTheCommand() throws Exception {
+        PrintStream closed = new PrintStream(out, true, StandardCharsets.UTF_8);
+        closed.close();
+        CommandLine commands = new CommandLine(
+                InputStream.nullInputStream(),
+                closed,
+                new PrintStream(err, true, StandardCharsets.UTF_8),
+                name -> null);
+
+        assertThat(commands.run("import", file("connection a\naddress h\ntopic a/#")))
+                .isEqualTo(ExitCode.INVALID);
+        assertThat(text(err)).contains("Cannot write to standard output");
+    }
+
+    @Test
+    void checkPrintsJson() throws Exception {
+        assertThat(checkJson(ExitCode.OK, file(GOOD), "--strict=false")
+                        .at("/warnings/0")
+                        .asString())
+                .contains("buffer_pool_size");
+        assertThat(checkJson(ExitCode.INVALID, file(GOOD), "--strict").get("problems"))
+                .isEmpty();
+        assertThat(checkJson(ExitCode.INVALID, file(GOOD + "bridges.all.pool_size = 0"), "--strict=false")
+                        .at("/problems/0/key")
+                        .asString())
+                .isEqualTo("bridges.all.pool_size");
+        assertThat(checkJson(ExitCode.INVALID, file("{"), "--strict=false").get("problems"))
+                .hasSize(1);
+        assertThat(text(err)).isEmpty();
+    }
+
+    private JsonNode checkJson(int exitCode, String file, String option) {
+        out.reset();
+        assertThat(run("check", "--json", option, file)).isEqualTo(exitCode);
+        JsonNode result = JsonMapper.shared().readTree(text(out));
+        assertThat(result.get("valid").asBoolean()).isEqualTo(exitCode == ExitCode.OK);
+        return result;
     }
 
     private int run(String... arguments) {

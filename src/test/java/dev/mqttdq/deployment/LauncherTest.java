@@ -49,7 +49,7 @@ class LauncherTest {
                   -Xinternalversion) echo %s ;;
                   *extract*) for last; do :; done; /bin/mkdir "$last" ;;
                   *ArchiveClassesAtExit*) %s ;;
-                  *) echo "java $*"
+                  *) echo "LC_ALL=$LC_ALL java $*"
                      # As a service does, it outlives the build.
                      [ -z "$AWAIT" ] || timeout 300 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do /bin/sleep 0.05; done' ;;
                 esac
@@ -149,6 +149,20 @@ class LauncherTest {
         assertThat(thresholds).isNotEmpty();
         assertThat(launch(Map.of("JAVA_OPTIONS", "-Xmx1g")))
                 .containsSubsequence(String.join(" ", thresholds), "-Xmx1g");
+    }
+
+    @Test
+    void shortCommandsUseOnlyTheQuickCompiler() throws IOException {
+        for (String command : List.of("check", "--help", "status")) {
+            assertThat(launch(Map.of(), command)).contains("-XX:TieredStopAtLevel=1");
+        }
+        assertThat(launch(Map.of(), "migrate")).doesNotContain("TieredStopAtLevel");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LANG, C", "LC_ALL, POSIX", "LANG, xx_XX.UTF-8"})
+    void replacesAnAsciiLocale(String variable, String locale) throws IOException {
+        assertThat(launch(Map.of(variable, locale), "status")).contains("LC_ALL=C.UTF-8 ");
     }
 
     @Test

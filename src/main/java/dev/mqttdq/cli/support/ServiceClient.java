@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.support;
 
+import dev.mqttdq.config.value.ProcessText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -7,7 +8,10 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -23,11 +27,28 @@ public final class ServiceClient {
     public static final String BRIDGE_API = API + "/plugin_api/emqx_bridge_mqtt_dq";
 
     private static final int TIMEOUT_MILLIS = 60_000;
+    private static final String TRUST_ADVICE = "Pass its certificate or its CA with --cacert=FILE or MQTT_DQ_CACERT.";
 
     private final Terminal terminal;
     private final String base;
+    private final @Nullable ServiceTrust trust;
 
-    /** The option that locates the REST API. */
+    /** The option that names the trusted certificates. */
+    public static final class CaCert {
+        @Option(
+                names = "--cacert",
+                paramLabel = "FILE",
+                description = "Use TLS, and trust this CA or service certificate (default: MQTT_DQ_CACERT).")
+        @Nullable
+        String file;
+
+        public @Nullable String file(Terminal terminal) {
+            String chosen = file != null ? file : terminal.variable("MQTT_DQ_CACERT", "");
+            return chosen.isEmpty() ? null : chosen;
+        }
+    }
+
+    /** The options that locate the REST API. */
     public static final class Address {
         @Option(
                 names = "--url",
@@ -39,23 +60,31 @@ public final class ServiceClient {
         @Nullable
         String url;
 
+        @Mixin
+        CaCert cacert = new CaCert();
+
         public ServiceClient client(Terminal terminal) {
-            return new ServiceClient(
-                    terminal,
-                    url != null
-                            ? url
-                            : terminal.variable(
-                                    "MQTT_DQ_URL", "http://localhost:" + terminal.variable("SERVER_PORT", "8080")));
+            String base = url != null ? url : terminal.variables().apply("MQTT_DQ_URL");
+            if (base == null) {
+                return LocalPort.API.client(
+                        terminal, terminal.variable("SERVER_PORT", "8080"), cacert.file(terminal), cacert.file != null);
+            }
+            if (cacert.file != null && base.startsWith("http:")) {
+                throw new CommandFailure(ExitCode.USAGE, "--cacert requires an https:// URL.");
+            }
+            return new ServiceClient(terminal, base, cacert.file(terminal));
         }
     }
 
-    public ServiceClient(Terminal terminal, String base) {
+    /** @param cacert the file of trusted certificates; null selects Java's CAs */
+    ServiceClient(Terminal terminal, String base, @Nullable String cacert) {
         if (!base.matches("https?://[\\w.:\\[\\]/~-]+")) {
             throw new CommandFailure(
                     ExitCode.USAGE, "The URL must have the form http[s]://host:port, without credentials.");
         }
         this.terminal = terminal;
         this.base = base.replaceFirst("/$", "");
+        trust = cacert != null && base.startsWith("https:") ? ServiceTrust.load(cacert) : null;
     }
 
     public static String encode(String text) {
@@ -95,6 +124,9 @@ public final class ServiceClient {
         try {
             HttpURLConnection http =
                     (HttpURLConnection) URI.create(base + path).toURL().openConnection();
+            if (trust != null && http instanceof HttpsURLConnection https) {
+                trust.applyTo(https);
+            }
             http.setRequestMethod(method);
             http.setConnectTimeout(TIMEOUT_MILLIS);
             http.setReadTimeout(TIMEOUT_MILLIS);
@@ -122,9 +154,15 @@ public final class ServiceClient {
         }
     }
 
-    private static CommandFailure rejected(HttpURLConnection http) throws IOException {
+    private CommandFailure rejected(HttpURLConnection http) throws IOException {
         int status = http.getResponseCode();
         if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+            if (ProcessText.isCorrupted(terminal.variable("SPRING_SECURITY_USER_NAME", "")
+                    + terminal.variable("SPRING_SECURITY_USER_PASSWORD", ""))) {
+                return new CommandFailure(
+                        ExitCode.UNREACHABLE,
+                        "Authentication failed: the user name or password " + ProcessText.problem() + ".");
+            }
             return new CommandFailure(
                     ExitCode.UNREACHABLE,
                     "Authentication failed. Check SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD.");
@@ -132,6 +170,13 @@ public final class ServiceClient {
         try (InputStream error = http.getErrorStream()) {
             boolean explained =
                     error != null && String.valueOf(http.getContentType()).contains("json");
+            if (error != null
+                    && !explained
+                    && new String(error.readNBytes(200), StandardCharsets.UTF_8).contains("requires TLS")) {
+                return new CommandFailure(
+                        ExitCode.UNREACHABLE,
+                        "The service at " + base + " requires TLS. Use an https:// URL, or none. " + TRUST_ADVICE);
+            }
             return new CommandFailure(
                     ExitCode.INVALID,
                     "The service returned HTTP " + status
@@ -142,9 +187,29 @@ public final class ServiceClient {
     }
 
     private CommandFailure unreachable(Exception cause) {
-        return new CommandFailure(
-                ExitCode.UNREACHABLE,
-                "Cannot reach the service at " + base + " (" + cause.getMessage() + "). Check that it is running.",
-                cause);
+        return new CommandFailure(ExitCode.UNREACHABLE, describe(cause), cause);
+    }
+
+    /** Java has no exception types for most of these causes. */
+    private String describe(Exception failure) {
+        String message = String.valueOf(failure.getMessage());
+        if (message.contains("PKIX path building failed")) {
+            return "The certificate of the service at " + base + " is not trusted. " + TRUST_ADVICE;
+        }
+        if (message.matches("(?is).*(HTTPS hostname|No subject alternative|No name matching).*")) {
+            return "The certificate of the service at " + base + " names another host. Use that name in the URL, or"
+                    + " pass the certificate itself with --cacert=FILE.";
+        }
+        if (message.contains("unrecognized SSL message")) {
+            return "The service at " + base + " does not use TLS. Use an http:// URL; for drain, set"
+                    + " MANAGEMENT_SERVER_SSL_ENABLED=false.";
+        }
+        if (message.equals("Read timed out")) {
+            return "The service at " + base + " did not respond in time. The operation may still be running.";
+        }
+        if (failure instanceof SSLHandshakeException) {
+            return "The TLS handshake with " + base + " failed (" + message + "). Check the service's certificate.";
+        }
+        return "Cannot reach the service at " + base + " (" + message + "). Check that it is running.";
     }
 }
