@@ -115,9 +115,9 @@ export function FirstRun() {
     }, setRefusal);
   }, []);
   const send = (request, version) => {
-    const {base: {generation, source, tag}, tree, isV2, isEmpty} = config;
+    const {base: {generation, source, tag}, tree, isV2, adoptsV2} = config;
     // Existing remotes and queues keep their defaults.
-    const defaults = isV2 || isEmpty ? 'v2' : 'v1';
+    const defaults = isV2 || adoptsV2 ? 'v2' : 'v1';
     return request({generation, source, ...filled({tree, defaults}, values, version)}, tag);
   };
   // Only MQTT 5 reports rejected messages, so it is preferred. A failure says nothing about the versions that the remote accepts.

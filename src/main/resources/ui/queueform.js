@@ -1,5 +1,6 @@
 import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {adoptV2Defaults} from './configuration.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'source'];
@@ -41,6 +42,9 @@ export function QueueForm({queue, onClose, onSaved}) {
     event.preventDefault();
     setSaving(true);
     try {
+      if (!existing) {
+        await adoptV2Defaults();
+      }
       const saved = existing ? await api.changeQueue(queue.name, body(values)) : await api.createQueue(body(values));
       onSaved(saved.name, saved.warnings ?? []);
     } catch (refusal) {
