@@ -5,8 +5,11 @@
 {{- $login := include "mqtt-dq.loginSecret" . }}
 {{- $kafka := include "mqtt-dq.kafka" . }}
 {{- if and (or $kafka (gt (int .Values.replicaCount) 1)) (not (or .Values.secrets.generateLogin .Values.secrets.login)) }}
-{{- if not (and $connected (lookup "v1" "Secret" .Release.Namespace $login)) }}
-{{- fail (printf "%s requires shared credentials. Create the Secret %s, name another one in secrets.login, or set secrets.generateLogin." (ternary "More than one replica" "The Kafka engine" (empty $kafka)) $login) }}
+{{- $subject := ternary "More than one replica" "The Kafka engine" (empty $kafka) }}
+{{- if not $connected }}
+{{- fail (printf "%s requires shared credentials. Set secrets.login to the name of their Secret, such as %s: without a cluster connection, as in Argo CD, the chart cannot look it up." $subject $login) }}
+{{- else if not (lookup "v1" "Secret" .Release.Namespace $login) }}
+{{- fail (printf "%s requires shared credentials. Create the Secret %s, or name another one in secrets.login." $subject $login) }}
 {{- end }}
 {{- end }}
 {{- with .Values.queues.listener }}
