@@ -27,6 +27,15 @@ class ErrorsTest {
     private int managementPort;
 
     @ParameterizedTest
+    @CsvSource({"POST, /message_queues", "DELETE, /message_queues/jobs", "GET, /queues/jobs"})
+    void nameOurRoutesForOtherQueueRoutesOfEmqx(String method, String path) throws Exception {
+        HttpResponse<String> response = new Http(port).send(method, PluginApi.ROOT + path, "", "Accept", "*/*");
+
+        assertError(response, 404, "NOT_FOUND");
+        assertThat(response.body()).contains("/api/v5/queue/{name}");
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "GET,  /nothing,                                    404, NOT_FOUND",
         "GET,  /stats/nobody,                               404, NOT_FOUND",

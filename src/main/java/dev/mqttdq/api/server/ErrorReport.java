@@ -1,6 +1,7 @@
 package dev.mqttdq.api.server;
 
 import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.api.PluginApi;
 import jakarta.servlet.http.HttpServletResponse;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
@@ -21,13 +22,22 @@ public final class ErrorReport extends ErrorReportValve {
         HttpStatus status = HttpStatus.resolve(response.getStatus());
         if (status != null && status.isError() && response.getContentWritten() == 0) {
             ApiErrors.write(
-                    (HttpServletResponse) response.getResponse(), status, message(status, response.getMessage()));
+                    (HttpServletResponse) response.getResponse(),
+                    status,
+                    message(status, response.getMessage(), request.getRequestURI()));
         }
     }
 
-    private static String message(HttpStatus status, @Nullable String detail) {
+    /** EMQX's manual has named these routes differently from release to release. */
+    private static String queueRoutes(String path) {
+        return path.matches(PluginApi.ROOT + "/(message_queues?|queues|mq)(/.*)?")
+                ? "; use %1$s/queues, %1$s/queue/{name} or %1$s/queues/config".formatted(PluginApi.ROOT)
+                : "";
+    }
+
+    private static String message(HttpStatus status, @Nullable String detail, @Nullable String path) {
         return switch (status) {
-            case NOT_FOUND -> "No such endpoint";
+            case NOT_FOUND -> "No such endpoint" + queueRoutes(String.valueOf(path));
             case BAD_REQUEST ->
                 detail == null ? "Malformed request; check its path, parameters, headers and body" : detail;
             // Do not reveal the details of a server error.
