@@ -319,7 +319,8 @@ class HelmChartTest {
     @Test
     void rejectsReplicasWithoutSharedCredentials() {
         assertThatThrownBy(() -> render(template().set("replicaCount", 2)))
-                .hasMessageContaining("secrets.generateLogin");
+                .hasMessageContaining("Set secrets.login")
+                .hasMessageNotContaining("generateLogin");
     }
 
     @Test
