@@ -632,6 +632,7 @@
                   <type>directory</type>
                   <src>${project.basedir}</src>
                   <includes>README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,LICENSE,NOTICE,docs/**,grafana/alerts.yaml,grafana/dashboard.json,helm/**,systemd/**</includes>
+                  <excludes>docs/internals/**</excludes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/opt/mqtt-dq</prefix>

@@ -20,6 +20,9 @@
         <include>helm/**</include>
         <include>systemd/**</include>
       </includes>
+      <excludes>
+        <exclude>docs/internals/**</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

@@ -255,7 +255,7 @@ shutdownTimeoutSeconds: 60
 jvmOptions: "-XX:MaxRAMPercentage=60 -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
 
 # Container resources. A partition needs 16 KB of heap, and up to 100 KB when busy. The heap also limits the message
-# size; see docs/internals/architecture.md#memory
+# size; see docs/reference/limits.md#memory
 resources:
   requests:
     # CPU that the scheduler reserves. There is no CPU limit by default.

@@ -25,7 +25,7 @@ final class MemoryLimitCheck {
         if (needed > limit) {
             log.warn(
                     "A burst of large messages can take {} MB, but the container has {} MB; raise its memory limit,"
-                            + " see docs/internals/architecture.md#memory",
+                            + " see docs/reference/limits.md#memory",
                     needed >> 20,
                     limit >> 20);
         }

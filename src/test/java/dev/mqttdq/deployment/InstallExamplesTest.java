@@ -48,6 +48,27 @@ class InstallExamplesTest {
         assertValid("defaults = v2\n" + at(data, "bridges.conf"), Set.of("EMQXDQ_CLOUD_PASSWORD"));
     }
 
+    /** Argo CD renders without a cluster, and repeatedly. */
+    @Test
+    void replicaAndKafkaValuesRenderOfflineWithoutGeneratedSecrets() throws IOException {
+        List<String> blocks =
+                ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml");
+        String kafka = blocks.stream()
+                .filter(block -> block.contains("type: kafka"))
+                .findFirst()
+                .orElseThrow();
+
+        for (String values : List.of(blocks.get(0) + "replicaCount: 3", kafka)) {
+            assertThat(new Helm(Path.of("helm", "mqtt-dq"))
+                            .template()
+                            .withKubeVersion("1.30.0")
+                            .withValuesFile(Files.writeString(directory.resolve("values.yaml"), values))
+                            .call())
+                    .contains("mqtt-dq-login")
+                    .doesNotContain("kind: Secret");
+        }
+    }
+
     @Test
     void dockerRunFitsTheImageAndItsConfiguration() throws IOException {
         Dockerfile dockerfile = Dockerfile.read(Path.of("Dockerfile"));
@@ -81,7 +102,7 @@ class InstallExamplesTest {
                 .lines()
                 .toList();
         Path config = Files.writeString(directory.resolve("bridges.conf"), "local.server = \"broker:1883\"");
-        String render = commands.get(2).replace("helm install", "helm template").replace("bridges.conf", "\"$1\"");
+        String render = commands.get(4).replace("helm install", "helm template").replace("bridges.conf", "\"$1\"");
 
         Object resources = Manifest.parse(Script.run(render, config));
 

@@ -149,6 +149,7 @@ class PackagesIT {
         run(0, """
                 cd '%s'
                 ls README.md docs/install/systemd.md grafana/alerts.yaml grafana/dashboard.json
+                test ! -e docs/internals
                 test -x grafana/sites.sh
                 """.formatted(home));
     }

@@ -3,6 +3,7 @@ package dev.mqttdq.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
@@ -208,6 +209,40 @@ class KubernetesIT {
         assertThat(site.kubectl("get statefulset mqtt-dq -o jsonpath={..requests.storage}"))
                 .isEqualTo("10Gi");
         assertThat(site.pod(0)).isSameAs(before);
+    }
+
+    @Test
+    void readmeInstallsAWorkingBridgeAndTheNotesWarnOfSkippedSteps(Kubelet kubelet) {
+        ManualPage readme = ManualPage.read(Path.of("README.md"));
+        // Only the example's hosts, account and topics are replaced, with those of the test's brokers.
+        Shell.write(
+                Shell.WORK.resolve("bridges.conf"),
+                readme.blocks("hocon")
+                        .get(0)
+                        .replace("broker.example.com:8883", ControlPlane.HOST + ":" + Traffic.REMOTE_PORT)
+                        .replace("ssl.enable = true", "")
+                        .replace("devices/#", "+/a")
+                        .replace("site-1/", "")
+                        .replace("site-1", "site"));
+        String commands = readme.blocks("sh")
+                .get(3)
+                .replace("mosquitto.default.svc", ControlPlane.HOST)
+                .replaceAll("(-n|namespace) mqtt-dq", "$1 readme");
+
+        String installOnly = commands.substring(commands.indexOf("helm install"))
+                .replace("cluster.conf --wait", "bridges.conf --dry-run=server");
+        assertThat(Shell.run(installOnly))
+                .contains("localhost, which is the pod itself", "mqtt-dq-environment lacks: EMQXDQ_CLOUD_PASSWORD.");
+
+        Site site = new Site(kubelet, "readme");
+        try (Traffic traffic = new Traffic()) {
+            assertThat(Shell.run("EMQXDQ_CLOUD_PASSWORD=" + Traffic.PASSWORD + "\n" + commands))
+                    .contains("STATUS: deployed")
+                    .doesNotContain("WARNING");
+            site.readCredentials();
+            site.awaitHealthy(1);
+            traffic.assertNothingLost();
+        }
     }
 
     @Test

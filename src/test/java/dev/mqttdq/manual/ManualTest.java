@@ -60,12 +60,22 @@ class ManualTest {
 
     @Test
     void readmeAndIndexListEveryPage() throws IOException {
-        List<String> listed = Stream.of("README.md", "docs/README.md")
+        List<String> listed = Stream.of("README.md", "docs/README.md", "CONTRIBUTING.md")
                 .flatMap(page -> ManualPage.read(Path.of(page)).links().stream())
                 .toList();
 
         assertThat(ManualPage.all().stream().map(ManualPage::toString).filter(page -> !listed.contains(page)))
                 .containsExactly("README.md");
+    }
+
+    @Test
+    void userPagesDoNotLinkToTheInternalsWhichThePackagesOmit() throws IOException {
+        assertThat(ManualPage.all().stream()
+                        .filter(page -> !page.toString().matches("CONTRIBUTING.md|docs/internals/.*"))
+                        .flatMap(page -> page.links().stream()
+                                .filter(link -> link.startsWith("docs/internals/"))
+                                .map(link -> page + " -> " + link)))
+                .isEmpty();
     }
 
     @Test

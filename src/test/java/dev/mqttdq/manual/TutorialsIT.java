@@ -8,7 +8,6 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.RequiresPrograms;
-import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.UserShell;
 import java.io.IOException;
 import java.net.URI;
@@ -79,22 +78,18 @@ class TutorialsIT {
     @Test
     @Tag("slow")
     @Tag("ci")
-    void readmeListener() throws Exception {
-        try (Mosquitto cloud = Mosquitto.started();
-                Subscriber subscriber = Subscriber.to(cloud, "#");
+    void readmeQueue() throws Exception {
+        try (Mosquitto local = Mosquitto.started();
                 UserShell shell = shell()) {
-            ports.put("1883", cloud.port());
+            ports.put("1883", local.port());
             ManualPage page = withFreePorts("README.md");
             Files.writeString(
-                    directory.resolve("bridges.conf"),
-                    page.blocks("hocon").get(1).replace("broker.example.com", "localhost") + "listener.port = "
-                            + port("1884"));
+                    directory.resolve("queues.conf"), page.blocks("hocon").get(1));
 
-            shell.startJobs(page.blocks("sh").get(1));
-            awaitMetric("mqtt_dq_bridge_local_connected", 1);
-            shell.run("mosquitto_pub -h 127.0.0.1 -p " + port("1884") + " -q 1 -t devices/7 -m 21");
+            shell.startJobs(page.blocks("sh").get(1).replace("bridges.conf", "queues.conf"));
+            awaitMetric("mqtt_dq_queue_local_connected", 1);
 
-            assertThat(subscriber.awaitDistinct(1).arrivals("devices/7")).hasSize(1);
+            assertThat(shell.run(page.blocks("sh").get(2))).isEqualTo("jobs/1 resize\n");
         }
     }
 

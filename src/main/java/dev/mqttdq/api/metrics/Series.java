@@ -280,7 +280,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     QueueStats::dropped),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
-                    "1 while the queue is subscribed at the local broker",
+                    "1 while the queue is connected to its source",
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
                     "mqtt_dq_queue_problem",

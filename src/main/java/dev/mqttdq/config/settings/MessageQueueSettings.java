@@ -40,7 +40,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
  * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. Unset:
- *     {@code local}, or {@code listener} for a queue that is created at runtime without a local broker.
+ *     {@code local}, by default {@code localhost:1883}. A queue that is created at runtime gets {@code listener} if
+ *     another bridge or queue has that source, and nothing sets or uses {@code local}.
  */
 public record MessageQueueSettings(
         String name,

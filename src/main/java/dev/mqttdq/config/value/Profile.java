@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * The MQTT limits of a cloud provider or broker; most close the connection when one is exceeded. Sources are listed in
- * docs/reference/cloud-limits.md.
+ * docs/bridges/cloud-providers.md.
  */
 @SuppressWarnings("ImmutableEnumChecker") // Limits are numbers.
 public enum Profile {
