@@ -125,13 +125,16 @@ groups:
           runbook: docs/operations/alerts.md#mqttdqdiskalmostfull
 
       - alert: MqttDqOverflow
-        # With Kafka, a new owner continues the counters. The last clause of each drop alert ignores such inherited counts.
+        # A loss alert has three terms: an increase, a counter that is new, and a restart, after which a counter may have
+        # regained its old value. With Kafka, a new owner continues the drop counters, and such inherited counts are ignored.
         expr: |
           increase(mqtt_dq_bridge_drop_reason_total{reason="overflow"}[10m]) > 0
           or (mqtt_dq_bridge_drop_reason_total{reason="overflow"} > 0 unless mqtt_dq_bridge_drop_reason_total offset 10m
             unless (mqtt_dq_bridge_drop_reason_total <= on (job, namespace, bridge, reason) group_left
               max by (job, namespace, bridge, reason) (max_over_time(mqtt_dq_bridge_drop_reason_total[1h] offset 10m))
               and on (job, instance) mqtt_dq_engine_available))
+          or (mqtt_dq_bridge_drop_reason_total{reason="overflow"} > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600
+            unless on (job, instance) mqtt_dq_engine_available)
         labels:
           severity: critical
         annotations:
@@ -147,12 +150,39 @@ groups:
             unless (mqtt_dq_bridge_drop_reason_total <= on (job, namespace, bridge, reason) group_left
               max by (job, namespace, bridge, reason) (max_over_time(mqtt_dq_bridge_drop_reason_total[1h] offset 10m))
               and on (job, instance) mqtt_dq_engine_available)) > 0
+          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|replaced|too_old|offline|topic_interval"} > 0
+            and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600
+            unless on (job, instance) mqtt_dq_engine_available)
         labels:
           severity: warning
         annotations:
           summary: Bridge {{ $labels.bridge }} is dropping messages ({{ $labels.reason }})
           description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
           runbook: docs/operations/alerts.md#mqttdqdropped
+
+      - alert: MqttDqSourceDropped
+        expr: |
+          increase(mqtt_dq_bridge_source_dropped_total[10m]) > 0
+          or (mqtt_dq_bridge_source_dropped_total > 0 unless mqtt_dq_bridge_source_dropped_total offset 10m)
+          or (mqtt_dq_bridge_source_dropped_total > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600)
+        labels:
+          severity: critical
+        annotations:
+          summary: The source broker of bridge {{ $labels.bridge }} has dropped messages
+          description: Raise the broker's queue limit. It counts over all its clients, and its log names them.
+          runbook: docs/operations/alerts.md#mqttdqsourcedropped
+
+      - alert: MqttDqSourceSessionLost
+        expr: |
+          increase(mqtt_dq_bridge_sessions_lost_total[10m]) > 0
+          or (mqtt_dq_bridge_sessions_lost_total > 0 unless mqtt_dq_bridge_sessions_lost_total offset 10m)
+          or (mqtt_dq_bridge_sessions_lost_total > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600)
+        labels:
+          severity: critical
+        annotations:
+          summary: The source broker of bridge {{ $labels.bridge }} has lost its session
+          description: Messages published since the disconnect are lost. Check the broker's persistence and session expiry.
+          runbook: docs/operations/alerts.md#mqttdqsourcesessionlost
 
       - alert: MqttDqRemoteRefuses
         expr: sum by (instance, bridge) (increase(emqx_bridge_mqtt_dq_bridge_retry_reason_total{reason="reason_code"}[10m])) > 0
@@ -303,6 +333,8 @@ groups:
             unless (mqtt_dq_queue_dropped_total <= on (job, namespace, queue) group_left
               max by (job, namespace, queue) (max_over_time(mqtt_dq_queue_dropped_total[1h] offset 10m))
               and on (job, instance) mqtt_dq_engine_available))
+          or (mqtt_dq_queue_dropped_total > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600
+            unless on (job, instance) mqtt_dq_engine_available)
         labels:
           severity: warning
         annotations:
@@ -338,6 +370,18 @@ groups:
           summary: The listener of {{ $labels.instance }} has reached its connection limit
           description: Find the source of the connections, or add an instance.
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
+
+      - alert: MqttDqPublishRefused
+        expr: |
+          increase(mqtt_dq_listener_unintended_refusals_total[10m]) > 0
+          or (mqtt_dq_listener_unintended_refusals_total > 0 unless mqtt_dq_listener_unintended_refusals_total offset 10m)
+          or (mqtt_dq_listener_unintended_refusals_total > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600)
+        labels:
+          severity: warning
+        annotations:
+          summary: The listener of {{ $labels.instance }} has refused a published message
+          description: It is lost unless its client sends it again. The log names the client, the topic and the remedy.
+          runbook: docs/operations/alerts.md#mqttdqpublishrefused
 
       - alert: MqttDqListenerRefusesPublishes
         expr: increase(mqtt_dq_listener_unintended_refusals_total[5m]) > 0

@@ -356,6 +356,18 @@ class SourceFaultsIT {
     }
 
     @Test
+    void countsTheFirstReadingIfTheSessionMayHaveOverflowed() {
+        broker.sessionPresent(true);
+        try (LocalSide side = source().setting("watchDrops", true).start(queue).awaitSubscribed()) {
+            IntStream.rangeClosed(1, 1_000).forEach(id -> publish("t/1", "m", id));
+            publish(BrokerDropWatch.TOPIC, "4000", 1_001);
+
+            assertThat(side.awaitWarning("broker_drops").degraded()).isTrue();
+            assertThat(side.brokerDrops()).isEqualTo(4_000);
+        }
+    }
+
+    @Test
     void reportsAnOverflowAtABrokerWithoutADropCounter() {
         try (TestBroker hiveMq = EmbeddedBroker.withDefaultLimits()) {
             hiveMq.start();

@@ -102,6 +102,10 @@ public final class LocalSide implements AutoCloseable {
         return monitor.echoes();
     }
 
+    public long brokerDrops() {
+        return monitor.brokerDrops();
+    }
+
     public IngressState state() {
         return adapter.state();
     }

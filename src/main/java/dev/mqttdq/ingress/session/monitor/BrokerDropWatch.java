@@ -302,7 +302,7 @@ public final class BrokerDropWatch {
         if (lastCount != DropBaselines.UNKNOWN) {
             // A lower count means that the broker restarted.
             long dropped = count >= lastCount ? count - lastCount : count;
-            monitor.countBrokerDrops(dropped);
+
             report(dropped, true, "");
         } else if (!createdSession) {
             report(count, mayHaveOverflowed, " since it started, possibly while this service was stopped");
@@ -319,6 +319,9 @@ public final class BrokerDropWatch {
 
     private void report(long dropped, boolean degraded, String when) {
         if (dropped > 0) {
+            if (degraded) {
+                monitor.countBrokerDrops(dropped);
+            }
             boolean mosquitto = TOPIC.equals(counterFilter);
             String remedy = mosquitto
                     ? "Raise max_queued_messages"
