@@ -19,6 +19,7 @@ import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Ownership;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -46,6 +47,9 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     private volatile Configuration configuration;
     private volatile LogId directory;
     private final UnitState state;
+    private volatile @Nullable LastKnown lastKnown;
+
+    private record LastKnown(BridgeSnapshot snapshot, long atNanos) {}
 
     /**
      * @param configuration contains this bridge, as does every later one
@@ -128,6 +132,12 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     protected void restoreCounters() {
         super.restoreCounters();
         counters.restarted();
+        lastKnown = null;
+    }
+
+    @Override
+    protected void keepFigures() {
+        lastKnown = new LastKnown(present(), context.nanoTime().getAsLong());
     }
 
     @Override
@@ -168,11 +178,23 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     BridgeSnapshot snapshot() {
         BridgeSnapshot now = !ownership().isShared()
                 ? present()
-                : isOwned() ? present().ownedBy(configuration.nodeName()) : unowned();
+                : isOwned() ? present().ownedBy(configuration.nodeName()) : withLastKnownBacklog(unowned());
         return trend.look(
                 now,
                 context.engine().bridgeLogs().freeBytes(directory),
                 context.systemClock().instant());
+    }
+
+    private BridgeSnapshot withLastKnownBacklog(BridgeSnapshot unowned) {
+        Bridge running = running();
+        if (running != null) {
+            return unowned.withBacklogOf(running.snapshot(settings()), Duration.ZERO);
+        }
+        LastKnown last = lastKnown;
+        return last == null
+                ? unowned
+                : unowned.withBacklogOf(
+                        last.snapshot(), Duration.ofNanos(context.nanoTime().getAsLong() - last.atNanos()));
     }
 
     private BridgeSnapshot unowned() {

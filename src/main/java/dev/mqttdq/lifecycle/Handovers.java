@@ -1,5 +1,6 @@
 package dev.mqttdq.lifecycle;
 
+import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.Ownership;
 import java.util.Collection;
@@ -33,13 +34,24 @@ final class Handovers<M extends Managed<?, ?>> {
                 .toList();
         List<M> leaving = changed.stream().filter(Managed::isStarted).toList();
         runner.inParallel(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
+        leaving.forEach(Managed::keepFigures);
         runner.stop(leaving);
         changed.forEach(unit -> unit.assign(null));
         if (ownership.isShared()) {
             // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
-            units.stream().filter(Managed::runsElsewhere).forEach(Managed::restoreCounters);
+            units.stream()
+                    .filter(unit -> unit.runsElsewhere() && !hasLatestFigures(unit))
+                    .forEach(Managed::restoreCounters);
         }
         changed.stream().filter(unit -> !runner.isStopping(unit.directory())).forEach(this::assign);
+    }
+
+    /** While no successor is known, as during an outage of the engine, only the last owner knows the backlog. */
+    private boolean hasLatestFigures(M unit) {
+        LogId log = unit.directory();
+        return unit.ranHereLast()
+                && ownership.lease(log) == null
+                && (ownership.owner(log) == null || ownership.isLocal(log));
     }
 
     private boolean isMisplaced(M unit) {

@@ -44,6 +44,9 @@ public abstract class Managed<S, R extends Running> {
 
     private boolean retired;
 
+    /** Whether its counters are those of a run at this instance, and so newer than the stored ones. */
+    private boolean ranHereLast;
+
     public abstract String name();
 
     public abstract LogId directory();
@@ -144,8 +147,16 @@ public abstract class Managed<S, R extends Running> {
 
     /** Takes over the counters of its latest owner, while it is stopped. */
     protected void restoreCounters() {
+        ranHereLast = false;
         state().restoreCounters();
     }
+
+    final boolean ranHereLast() {
+        return ranHereLast;
+    }
+
+    /** Keeps the figures of a run that is losing its lease, to report them until {@link #restoreCounters}. */
+    protected void keepFigures() {}
 
     /** Whether it shares a connection or a rate limit with others, so that they must all run on one instance. */
     protected boolean needsPinning() {
@@ -209,6 +220,7 @@ public abstract class Managed<S, R extends Running> {
         }
         started.start();
         running = started;
+        ranHereLast = true;
         renew();
         return true;
     }

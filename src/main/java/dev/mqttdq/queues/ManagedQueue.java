@@ -48,6 +48,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     private volatile CommonQueueSettings environment;
     private final UnitState state;
 
+    /** What is reported while the queue does not run. */
+    private volatile PartitionSnapshot lastStored = PartitionSnapshot.empty(null, false);
+
     ManagedQueue(QueueDefinition definition, CommonQueueSettings environment, QueueContext context) {
         this.definition = definition;
         this.environment = environment;
@@ -89,6 +92,17 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     @Override
     protected UnitState state() {
         return state;
+    }
+
+    @Override
+    protected void keepFigures() {
+        whereItRuns(queue -> lastStored = queue.stored());
+    }
+
+    @Override
+    protected void restoreCounters() {
+        super.restoreCounters();
+        lastStored = PartitionSnapshot.empty(null, false);
     }
 
     private Ownership ownership() {
@@ -223,7 +237,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     /** Thread-safe. */
     QueueView view() {
         MessageQueue running = running();
-        PartitionSnapshot stored = running == null ? PartitionSnapshot.empty(null, false) : running.stored();
+        PartitionSnapshot stored = running == null ? lastStored : running.stored();
         IngressState session = running == null ? IngressState.INITIAL : running.session();
         int silent = context.subscriptions().silent(definition.name());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);

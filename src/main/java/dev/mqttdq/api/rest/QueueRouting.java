@@ -19,6 +19,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -246,9 +248,13 @@ class QueueRouting extends OwnerRouting {
                 failed.add(new FailedNode(other.getKey(), reason(e)));
             }
         }
-        // During a takeover several instances list a queue; only its owner names a node.
+        // During a takeover several instances list a queue. Only its owner names a node, and without one, only its
+        // last owner knows the backlog.
+        BinaryOperator<JsonNode> bestInformed =
+                BinaryOperator.maxBy(Comparator.<JsonNode, Boolean>comparing(queue -> queue.has("node"))
+                        .thenComparingLong(queue -> queue.at("/stats/enqueued").asLong(0)));
         Map<String, JsonNode> byName = new TreeMap<>();
-        queues.forEach(queue -> byName.merge(name(queue), queue, (first, next) -> next.has("node") ? next : first));
+        queues.forEach(queue -> byName.merge(name(queue), queue, bestInformed));
         Paging.Page<JsonNode> selected = page.select(List.copyOf(byName.values()), QueueRouting::name, more);
         return new QueuePage(selected.items(), selected.meta(failed));
     }

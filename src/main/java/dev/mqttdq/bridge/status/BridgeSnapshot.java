@@ -15,6 +15,7 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.client.LinkWarning;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -131,7 +132,39 @@ public record BridgeSnapshot(
 
     /** Combines two nodes' reports. With shared storage both describe the same messages, so only the owner's counts. */
     public BridgeSnapshot merge(BridgeSnapshot other) {
-        return owner == null ? plus(other) : lacksOwner() ? other : this;
+        if (owner == null) {
+            return plus(other);
+        }
+        if (lacksOwner() && other.lacksOwner()) {
+            // Only the last owner knows the backlog.
+            return buffers.isEmpty() ? other : this;
+        }
+        return lacksOwner() ? other : this;
+    }
+
+    /** Takes the stored messages from a run that has ended. Those that its connectors held count as buffered again. */
+    public BridgeSnapshot withBacklogOf(BridgeSnapshot last, Duration since) {
+        List<BufferSnapshot> closed = last.buffers.stream()
+                .map(buffer -> new BufferSnapshot(
+                        buffer.index(),
+                        BufferSnapshot.Status.MISSING,
+                        buffer.buffered() + last.heldByConnector(buffer.index()),
+                        buffer.diskBytes(),
+                        buffer.limitBytes(),
+                        buffer.oldestAgeMs() == 0 ? 0 : buffer.oldestAgeMs() + since.toMillis(),
+                        null,
+                        false))
+                .toList();
+        LossReport stored =
+                new LossReport(last.losses.deadLetters(), last.losses.lastDeadLetter(), losses.losing(), false);
+        return Records.copy(BridgeSnapshot.class, this, Map.of("buffers", closed, "losses", stored));
+    }
+
+    private long heldByConnector(int index) {
+        return connectors.stream()
+                .filter(connector -> connector.index() == index)
+                .mapToLong(connector -> connector.backlog() + connector.inflight())
+                .sum();
     }
 
     public boolean lacksOwner() {

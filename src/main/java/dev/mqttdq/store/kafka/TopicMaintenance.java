@@ -7,6 +7,7 @@ import dev.mqttdq.store.kafka.client.Topics;
 import dev.mqttdq.store.kafka.ownership.SlotGroup;
 import dev.mqttdq.store.kafka.ownership.UnitTable;
 import dev.mqttdq.store.kafka.ownership.UnitTableStore;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -16,30 +17,43 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The coordinator's periodic work: it adds slots, deletes unused topics, and rechecks topic settings. Other instances
  * recheck only the topics that they warn of. Runs on one worker.
  */
 final class TopicMaintenance implements Runnable {
+    /** Every commit needs the first, and every assignment of slots the second. */
+    private static final List<String> INTERNAL_TOPICS = List.of("__transaction_state", "__consumer_offsets");
+
+    /** Rarely, because Kafka logs each request that its ACLs deny. */
+    private static final Duration INTERNAL_CHECK_INTERVAL = Duration.ofMinutes(5);
+
     private final Topics topics;
     private final UnitTableStore units;
     private final SlotGroup group;
     private final RecreatedTopics recreated;
     private final Deque<String> unchecked = new ArrayDeque<>();
     private final Map<String, String> problems = new ConcurrentSkipListMap<>();
+    private final LongSupplier nanoTime;
+    private volatile List<String> internalWarnings = List.of();
+    private long internalCheckDue;
     private int slots = 1;
 
     TopicMaintenance(Topics topics, UnitTableStore units, SlotGroup group, LongSupplier nanoTime) {
         this.topics = topics;
         this.units = units;
         this.group = group;
+        this.nanoTime = nanoTime;
+        internalCheckDue = nanoTime.getAsLong();
         recreated = new RecreatedTopics(topics, units, nanoTime);
     }
 
     /** Topics that went missing or became unsafe while in use. Any thread may call. */
     List<String> problems() {
-        return List.copyOf(problems.values());
+        return Stream.concat(problems.values().stream(), internalWarnings.stream())
+                .toList();
     }
 
     @Override
@@ -49,6 +63,8 @@ final class TopicMaintenance implements Runnable {
         inUse.add(topics.catalog.topic());
         Set<String> doubtful = topics.retainWarningsOf(inUse);
         if (!group.owns(UnitTable.FIRST_SLOT)) {
+            internalWarnings = List.of();
+            internalCheckDue = nanoTime.getAsLong();
             checkNextTopic(doubtful);
             return;
         }
@@ -64,6 +80,17 @@ final class TopicMaintenance implements Runnable {
             KafkaErrors.await(units.update(Lease.PERMANENT, next -> next.trash().removeAll(table.trash())));
         }
         recreated.deleteIfDue();
+        checkInternalTopicsIfDue();
+    }
+
+    private void checkInternalTopicsIfDue() {
+        long now = nanoTime.getAsLong();
+        if (now - internalCheckDue >= 0) {
+            internalWarnings = INTERNAL_TOPICS.stream()
+                    .flatMap(topic -> topics.internalTopicWarning(topic).stream())
+                    .toList();
+            internalCheckDue = now + INTERNAL_CHECK_INTERVAL.toNanos();
+        }
     }
 
     private void checkNextTopic(Set<String> inUse) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -35,6 +36,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -210,6 +212,28 @@ public final class Topics implements AutoCloseable {
                     StorageException.Kind.IO,
                     "Kafka topic " + topic + " has unsafe settings: "
                             + unsafe.stream().sorted().collect(Collectors.joining("; ")));
+        }
+    }
+
+    /** Empty if one of Kafka's own topics has enough replicas, does not exist yet, or is hidden by ACLs. */
+    public Optional<String> internalTopicWarning(String topic) {
+        try {
+            int found = partitions(topic)
+                    .mapToInt(partition -> partition.replicas().size())
+                    .min()
+                    .orElse(replicas);
+            // Kafka's default of three is enough, however many replicas the messages have.
+            int needed = Math.min(replicas, 3);
+            return found >= needed
+                    ? Optional.empty()
+                    : Optional.of("Kafka's topic " + topic + " has a replication factor of " + found
+                            + ", so the failure of one node can stop all bridges and queues; raise it to " + needed
+                            + " with kafka-reassign-partitions");
+        } catch (TopicAuthorizationException | UnknownTopicOrPartitionException e) {
+            log.debug("Cannot check the replicas of topic {}", topic, e);
+            return Optional.empty();
+        } catch (KafkaException e) {
+            throw KafkaErrors.of("cannot inspect topic " + topic, e);
         }
     }
 
