@@ -26,7 +26,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -55,6 +57,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration DEFERRAL = Duration.ofSeconds(1);
 
     private final Kind kind;
     private final ActiveConfiguration configurations;
@@ -65,6 +68,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final SessionCleanup sessionCleanup;
     private final Handovers<M> handovers;
     private final AtomicBoolean reconcileRequested = new AtomicBoolean();
+    private final Queue<Runnable> deferred = new ConcurrentLinkedQueue<>();
     private final Times times;
     private final Map<String, M> all = new ConcurrentSkipListMap<>();
 
@@ -400,6 +404,18 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
     }
 
+    /** Runs a task on the manager's thread after a second, or at the stop. */
+    protected final void defer(Runnable task) {
+        deferred.add(task);
+        execute(() -> loop.schedule(DEFERRAL, this::runDeferred));
+    }
+
+    private void runDeferred() {
+        for (int left = deferred.size(); left > 0; left--) {
+            deferred.remove().run();
+        }
+    }
+
     /** Runs a change on the manager's thread, waits for it and rethrows its failure. Never call it on that thread. */
     protected final void change(Runnable change) {
         if (!active || !runAndWait(change, CHANGE_TIMEOUT)) {
@@ -424,6 +440,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                 sessionCleanup.stop();
                 stopDraining();
                 end(all.values());
+                runDeferred();
             });
             loop.close();
         }

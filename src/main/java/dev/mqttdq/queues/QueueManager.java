@@ -81,6 +81,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
         placement = new QueuePlacement(context, this, deadLetters);
         drain = new QueueDrain(instances);
+        context.sessions().deferWritesWith(this::defer);
         // Registered before startup, so that the API never shows an incomplete list.
         registry.all().forEach(this::register);
         configurations.addListener(this);
