@@ -1,4 +1,4 @@
-/** Tools that the benchmarks share. */
+/** The benchmarks, which the scripts in {@code bench/} start. */
 @NullMarked
 package dev.mqttdq.bench;
 

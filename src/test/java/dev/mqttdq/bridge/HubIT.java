@@ -15,6 +15,7 @@ import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RequiresPrograms;
+import dev.mqttdq.testkit.ScriptedSites;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.io.IOException;

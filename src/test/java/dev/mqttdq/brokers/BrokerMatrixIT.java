@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.BridgeStats;
+import dev.mqttdq.testkit.BrokerProcess;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.RequiresPrograms;

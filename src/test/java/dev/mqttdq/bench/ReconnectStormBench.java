@@ -1,10 +1,11 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.ScriptedPeer;
@@ -28,7 +29,7 @@ import org.springframework.util.FileSystemUtils;
 final class ReconnectStormBench {
 
     /** Uses up the connects that a client ID has saved. */
-    private static final int WARM_UP_SECONDS = 90;
+    private static final int WARM_UP_SECONDS = Scale.of(90, 1);
 
     /** The remote closes the connection of an MQTT 3.1.1 client on a larger packet. */
     private static final int MAX_PACKET_BYTES = 1_000;

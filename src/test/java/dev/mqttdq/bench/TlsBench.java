@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;
@@ -25,8 +25,9 @@ import org.springframework.util.FileSystemUtils;
  */
 final class TlsBench {
 
-    private static final List<Load> LOADS = List.of(new Load(256, 50_000), new Load(16_384, 10_000));
-    private static final int WARM_UP_TURNS = 2;
+    private static final List<Load> LOADS =
+            List.of(new Load(256, Scale.of(50_000, 1_000)), new Load(16_384, Scale.of(10_000, 200)));
+    private static final int WARM_UP_TURNS = Scale.of(2, 1);
 
     private final Path directory;
     private final CertificateAuthority authority;

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,7 +9,6 @@ import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.testkit.WireClient;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -29,15 +28,15 @@ import org.jspecify.annotations.Nullable;
  * Publishes the batches of any number of sites on one connection, and reads their receipts on another. One thread may
  * publish.
  */
-final class ScriptedSites implements AutoCloseable {
+public final class ScriptedSites implements AutoCloseable {
 
     /** The settings of a bridge that delivers a site's messages on {@code <site>/<stream>}. */
-    static final String RECEIVER =
+    public static final String RECEIVER =
             "source = cloud, remote = local, unbatch = true, filter_topic = \"batches/+\", strip_prefix = \"batches/\", remote_topic = \"${topic}\"";
 
     /** Runs on the thread that reads the receipts. */
     @FunctionalInterface
-    interface Listener {
+    public interface Listener {
         void receipt(String site, Receipt.StreamReport entry);
     }
 
@@ -45,7 +44,7 @@ final class ScriptedSites implements AutoCloseable {
     private final WireClient receipts;
     private volatile boolean closed;
 
-    ScriptedSites(int port, Listener listener) throws IOException {
+    public ScriptedSites(int port, Listener listener) throws IOException {
         batches = connect(port, "sites");
         receipts = connect(port, "sites-receipts");
         receipts.subscribe(
@@ -84,7 +83,8 @@ final class ScriptedSites implements AutoCloseable {
     }
 
     /** Publishes a batch that asks for a receipt. Each payload is its position, a space and the padding. */
-    void publish(String site, long number, String stream, @Nullable Long after, PositionRange positions, int padding) {
+    public void publish(
+            String site, long number, String stream, @Nullable Long after, PositionRange positions, int padding) {
         List<BridgeMessage> messages = LongStream.rangeClosed(positions.first(), positions.last())
                 .mapToObj(position -> new BridgeMessage(
                         stream,
@@ -100,7 +100,7 @@ final class ScriptedSites implements AutoCloseable {
     }
 
     /** Returns when the broker has acknowledged it. */
-    void publish(String site, byte[] payload) {
+    public void publish(String site, byte[] payload) {
         batches.send(MqttMessageBuilders.publish()
                 .topicName("batches/" + site)
                 .qos(MqttQoS.AT_LEAST_ONCE)

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,8 +1,9 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.ScriptedSites;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
@@ -31,7 +31,7 @@ import org.springframework.util.FileSystemUtils;
 final class RestartBench {
 
     private static final int RATE = 200;
-    private static final Duration OUTAGE = Duration.ofSeconds(20);
+    private static final Duration OUTAGE = Duration.ofSeconds(Scale.of(20, 1));
     private static final String TOPIC = "devices/1";
 
     private final Mosquitto local;

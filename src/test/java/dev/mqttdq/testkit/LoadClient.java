@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.testkit;
 
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBACK;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
@@ -27,7 +27,7 @@ import java.util.function.ObjIntConsumer;
  * A client of MQTT 3.1.1 that costs next to nothing, so that a measurement is one of brokers and bridges. It publishes
  * numbered messages or counts them, not both.
  */
-final class LoadClient implements AutoCloseable {
+public final class LoadClient implements AutoCloseable {
 
     private static final int PUBLISH = 3;
     private static final int PUBREC = 5;
@@ -52,7 +52,7 @@ final class LoadClient implements AutoCloseable {
     private long longestGap;
     private IntConsumer counter = this::count;
 
-    LoadClient(int port, String clientId) throws IOException {
+    public LoadClient(int port, String clientId) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
         out = socket.getOutputStream();
@@ -68,7 +68,7 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** Subscribed within a moment after the broker has begun to listen. */
-    static LoadClient subscribedSoon(int port, String filter, int qos) {
+    public static LoadClient subscribedSoon(int port, String filter, int qos) {
         while (true) {
             try {
                 return new LoadClient(port, "subscriber").subscribe(filter, qos);
@@ -109,13 +109,13 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** Passes the number of each message to this consumer, instead of counting it. */
-    synchronized LoadClient onArrival(IntConsumer numbers) {
+    public synchronized LoadClient onArrival(IntConsumer numbers) {
         counter = numbers;
         return this;
     }
 
     /** Subscribes; messages count from now on. */
-    LoadClient subscribe(String filter, int qos) throws IOException {
+    public LoadClient subscribe(String filter, int qos) throws IOException {
         ByteArrayOutputStream subscribe = new ByteArrayOutputStream();
         subscribe.writeBytes(new byte[] {0, 1});
         subscribe.writeBytes(text(filter));
@@ -125,16 +125,17 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** Publishes messages with the numbers from 0 on; on return the broker has acknowledged all. */
-    void publish(int messages, int qos, int payloadBytes) throws IOException, InterruptedException {
+    public void publish(int messages, int qos, int payloadBytes) throws IOException, InterruptedException {
         publish(messages, (packets, number) -> putPublish(packets, number, qos, payloadBytes));
     }
 
     /** The same for any topics and payloads, with QoS 1. */
-    void publish(int messages, IntFunction<Map.Entry<String, byte[]>> source) throws IOException, InterruptedException {
+    public void publish(int messages, IntFunction<Map.Entry<String, byte[]>> source)
+            throws IOException, InterruptedException {
         publish(messages, 1, source);
     }
 
-    void publish(int messages, int qos, IntFunction<Map.Entry<String, byte[]>> source)
+    public void publish(int messages, int qos, IntFunction<Map.Entry<String, byte[]>> source)
             throws IOException, InterruptedException {
         publish(messages, (packets, number) -> {
             Map.Entry<String, byte[]> message = source.apply(number);
@@ -166,7 +167,7 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** Publishes the message of a number by itself. */
-    void publishOne(int number, int qos, int payloadBytes) throws IOException, InterruptedException {
+    public void publishOne(int number, int qos, int payloadBytes) throws IOException, InterruptedException {
         window.acquire();
         ByteArrayOutputStream packet = new ByteArrayOutputStream();
         putPublish(packet, number, qos, payloadBytes);
@@ -181,7 +182,7 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** Waits for so many different messages; false where they cease to come before. */
-    synchronized boolean awaitArrived(int messages) throws InterruptedException {
+    public synchronized boolean awaitArrived(int messages) throws InterruptedException {
         expected = messages;
         int before = -1;
         while (distinct < messages && distinct > before) {
@@ -192,23 +193,23 @@ final class LoadClient implements AutoCloseable {
     }
 
     /** How long the second half of them took. */
-    synchronized double secondsOfSecondHalf() {
+    public synchronized double secondsOfSecondHalf() {
         return (lastArrival - halfArrived) / 1e9;
     }
 
-    synchronized boolean hasArrived() {
+    public synchronized boolean hasArrived() {
         return distinct > 0;
     }
 
     /** Begins to count anew. */
-    synchronized void forget() {
+    public synchronized void forget() {
         arrived.clear();
         distinct = 0;
         expected = Integer.MAX_VALUE;
     }
 
     /** When the last message arrived, on the clock of {@link System#nanoTime}. */
-    synchronized long lastArrival() {
+    public synchronized long lastArrival() {
         return lastArrival;
     }
 
@@ -301,12 +302,12 @@ final class LoadClient implements AutoCloseable {
         socket.close();
     }
 
-    synchronized int arrived() {
+    public synchronized int arrived() {
         return distinct;
     }
 
     /** The longest time between two new messages since the last call, in nanoseconds. */
-    synchronized long takeLongestGap() {
+    public synchronized long takeLongestGap() {
         long gap = longestGap;
         longestGap = 0;
         return gap;

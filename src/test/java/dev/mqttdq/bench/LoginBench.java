@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.testkit.CertificateAuthority;

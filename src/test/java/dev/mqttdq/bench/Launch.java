@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
@@ -27,10 +27,10 @@ final class MeteredTrafficBench {
     private static final String TOPIC = "devices/" + "x".repeat(54);
 
     private static final int PAYLOAD_BYTES = 20;
-    private static final int READINGS = 24;
-    private static final int RETAINED = 12_500;
+    private static final int READINGS = Scale.of(24, 3);
+    private static final int RETAINED = Scale.of(12_500, 50);
     /** Longer than the waits of a restore. */
-    private static final Duration QUIET = Duration.ofSeconds(15);
+    private static final Duration QUIET = Duration.ofSeconds(Scale.of(15, 2));
 
     private static final String CONFIG = """
             defaults = v2

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
@@ -24,8 +24,8 @@ import org.springframework.util.FileSystemUtils;
  */
 final class MeteredLinkBench {
 
-    private static final int KEEP_ALIVE_SECONDS = 10;
-    private static final int IDLE_PERIODS = 6;
+    private static final int KEEP_ALIVE_SECONDS = Scale.of(10, 5);
+    private static final int IDLE_PERIODS = Scale.of(6, 1);
     /** Longer than the first back-off and the handshake, and shorter than the time to the next ping. */
     private static final int RECONNECT_SECONDS = 8;
 
@@ -115,7 +115,7 @@ final class MeteredLinkBench {
         await().atMost(Duration.ofMinutes(1)).until(() -> bytes(link) > connected);
         TimeUnit.SECONDS.sleep(KEEP_ALIVE_SECONDS / 2);
         long idleStart = bytes(link);
-        TimeUnit.SECONDS.sleep(IDLE_PERIODS * KEEP_ALIVE_SECONDS);
+        TimeUnit.SECONDS.sleep((long) IDLE_PERIODS * KEEP_ALIVE_SECONDS);
         long idleEnd = bytes(link);
         link.cut();
         TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);

@@ -1,9 +1,17 @@
-package dev.mqttdq.store;
+package dev.mqttdq.bench;
 
 import com.sun.management.OperatingSystemMXBean;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.disk.log.DiskLogStore;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;

@@ -1,9 +1,10 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
 import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;

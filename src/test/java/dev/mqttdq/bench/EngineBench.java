@@ -1,8 +1,9 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.KafkaCluster;
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
@@ -23,11 +24,11 @@ import tools.jackson.databind.JsonNode;
 
 /** Measures the Kafka engine against one Kafka node, with instances on 256 MB of heap. Arguments select the parts. */
 final class EngineBench {
-    private static final int BACKLOG = 1_000_000;
+    private static final int BACKLOG = Scale.of(1_000_000, 20_000);
     private static final int PAYLOAD_BYTES = 256;
-    private static final int TAKEOVERS = 3;
+    private static final int TAKEOVERS = Scale.of(3, 1);
     private static final int BRIDGES = 12;
-    private static final int QUEUES = 2_000;
+    private static final int QUEUES = Scale.of(2_000, 2);
 
     private final KafkaCluster kafka;
     private final Path directory;
@@ -66,7 +67,7 @@ final class EngineBench {
     }
 
     private void throughput() throws Exception {
-        BridgeBench bench = new BridgeBench(new String[0]);
+        BridgeBench bench = new BridgeBench(new String[] {Integer.toString(Scale.of(100_000, 200))});
         UnaryOperator<ServiceProcess.Builder> common =
                 service -> service.jvmOption("-Xmx256m").property("mqtt-dq.remotes.far.max_reconnect_delay_s", "1");
         BridgeBench.Figures disk = bench.service(common);
@@ -135,9 +136,9 @@ final class EngineBench {
             start("spread", config);
             await().pollInterval(Duration.ofSeconds(1))
                     .until(() -> owned().stream().allMatch(bridges -> bridges == BRIDGES / instances.size()));
-            forward(20_000, local, remote);
+            forward(Scale.of(20_000, 100), local, remote);
             List<Long> before = cpuMicros();
-            double rate = forward(60_000, local, remote);
+            double rate = forward(Scale.of(60_000, 100), local, remote);
             List<Long> after = cpuMicros();
             System.out.printf(
                     "| %d | %s | %s | %,.0f |%n",

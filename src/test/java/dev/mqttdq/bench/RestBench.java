@@ -1,5 +1,6 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import org.springframework.util.FileSystemUtils;
  */
 final class RestBench {
 
+    private static final int PHASE_SECONDS = Scale.of(60, 1);
     private static final int PER_SECOND = 200;
     private static final int PAYLOAD_BYTES = 200;
     private static final long SECOND = 1_000_000_000L;
@@ -38,7 +40,7 @@ final class RestBench {
                         "With the options",
                         start(builder(directory, "options", local, remote).program(Launch.java(List.of(options)))));
             }
-            waitUntil(System.nanoTime() + 60 * SECOND);
+            waitUntil(System.nanoTime() + PHASE_SECONDS * SECOND);
             Map<String, Long> idle = residentMegabytes(services);
             publishForAMinute(local);
             System.out.println("| Started with | Idle, MB | At 200 messages/s, MB |\n|---|---:|---:|");
@@ -66,7 +68,7 @@ final class RestBench {
     private static void publishForAMinute(Mosquitto local) throws Exception {
         try (LoadClient publisher = new LoadClient(local.port(), "publisher")) {
             long begun = System.nanoTime();
-            for (int i = 0; i < 60 * PER_SECOND; i++) {
+            for (int i = 0; i < PHASE_SECONDS * PER_SECOND; i++) {
                 publisher.publishOne(i, 1, PAYLOAD_BYTES);
                 waitUntil(begun + (i + 1) * SECOND / PER_SECOND);
             }

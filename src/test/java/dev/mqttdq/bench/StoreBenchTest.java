@@ -1,4 +1,4 @@
-package dev.mqttdq.store;
+package dev.mqttdq.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

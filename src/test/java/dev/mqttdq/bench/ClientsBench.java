@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
@@ -26,10 +26,10 @@ import org.springframework.util.FileSystemUtils;
 final class ClientsBench {
 
     /** mosquitto_pub exits too early once its packet IDs wrap. */
-    private static final int MESSAGES = 50_000;
+    private static final int MESSAGES = Scale.of(50_000, 1_000);
 
     private static final int PAYLOAD_BYTES = 256;
-    private static final int WARM_UP_TURNS = 3;
+    private static final int WARM_UP_TURNS = Scale.of(3, 1);
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final Path directory;
@@ -234,7 +234,7 @@ final class ClientsBench {
         /** A turn publishes twice. */
         @Override
         void awaitStored() {
-            published += 2 * MESSAGES;
+            published += 2L * MESSAGES;
             service.status().await("bench", stats -> stats.enqueue() >= published);
         }
 

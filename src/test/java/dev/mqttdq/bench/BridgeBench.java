@@ -1,5 +1,6 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;

@@ -1,9 +1,10 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.BufferedReader;
@@ -36,9 +37,9 @@ final class BatchedLinkBench {
 
     private static final Duration ROUND_TRIP = Duration.ofMillis(600);
     private static final int METERED_BYTES = 5 << 10;
-    private static final int WARM_UP_SECONDS = 8;
-    private static final int MEASURED_SECONDS = 12;
-    private static final int ALARMS = 4;
+    private static final int WARM_UP_SECONDS = Scale.of(8, 3);
+    private static final int MEASURED_SECONDS = Scale.of(12, 3);
+    private static final int ALARMS = Scale.of(4, 1);
 
     /** A header omits optional flags that are false. */
     private static final ObjectReader HEADER = JsonMapper.shared()

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
@@ -45,10 +45,20 @@ final class SlowFlushBench {
                         .start()
                         .awaitReady()) {
                     service.status().awaitOk("interval");
-                    measure(device + " | One", port, PUBLISHERS, 5_000, number -> "b0/" + number);
-                    measure(device + " | Five", port, PUBLISHERS, 2_000, number -> "b" + number % 5 + "/" + number);
-                    measure(device + " | One", port, 1, 2_000, number -> "b0/0");
-                    measure(device + " | One, `commit_interval = 1s`", port, 1, 2_000, number -> "interval/0");
+                    measure(device + " | One", port, PUBLISHERS, Scale.of(5_000, 100), number -> "b0/" + number);
+                    measure(
+                            device + " | Five",
+                            port,
+                            PUBLISHERS,
+                            Scale.of(2_000, 100),
+                            number -> "b" + number % 5 + "/" + number);
+                    measure(device + " | One", port, 1, Scale.of(2_000, 100), number -> "b0/0");
+                    measure(
+                            device + " | One, `commit_interval = 1s`",
+                            port,
+                            1,
+                            Scale.of(2_000, 100),
+                            number -> "interval/0");
                 }
             }
         } finally {

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
@@ -21,10 +21,10 @@ import org.springframework.util.FileSystemUtils;
  */
 final class DirectBench {
 
-    private static final int MESSAGES = 50_000;
+    private static final int MESSAGES = Scale.of(50_000, 1_000);
 
-    private static final int SAMPLES = 2_000;
-    private static final int CONNECTIONS = 10_000;
+    private static final int SAMPLES = Scale.of(2_000, 10);
+    private static final int CONNECTIONS = Scale.of(10_000, 10);
 
     private final Path directory;
     private final Mosquitto remote;
@@ -64,10 +64,10 @@ final class DirectBench {
             DirectBench bench = new DirectBench(directory, remote);
             System.out.println(
                     "| Messages before | Publishers | In flight each | mqtt-dq, messages/s | mosquitto | Ratio |\n|---:|---:|---:|---:|---:|---:|");
-            bench.warmUp(port, 200_000);
+            bench.warmUp(port, 4 * MESSAGES);
             bench.compare(port, peer.port(), 4, 100, turns);
             // Until about here, the JIT compiler needs more processor time than the messages do.
-            bench.warmUp(port, 1_500_000);
+            bench.warmUp(port, 30 * MESSAGES);
             bench.compare(port, peer.port(), 4, 100, turns);
             bench.compare(port, peer.port(), 4, 20, turns);
             bench.compare(port, peer.port(), 1_000, 1, turns);
@@ -145,12 +145,12 @@ final class DirectBench {
         return median(millis);
     }
 
-    private static double median(double[] values) {
+    static double median(double[] values) {
         return Arrays.stream(values).sorted().toArray()[values.length / 2];
     }
 
     /** The histogram follows a full collection, and ends with its total. */
-    private static long liveHeapBytes(ServiceProcess service) throws IOException {
+    static long liveHeapBytes(ServiceProcess service) throws IOException {
         Process jcmd = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                         "" + service.pid(),

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import dev.mqttdq.testkit.LoopDevice;
 import dev.mqttdq.testkit.Mosquitto;
@@ -33,10 +33,10 @@ final class WearBench {
     private static final int KEYS = 5_000;
     private static final int TICKS_PER_SECOND = 100;
     private static final long TICK_NANOS = 1_000_000_000L / TICKS_PER_SECOND;
-    private static final int WARM_UP_SECONDS = 30;
+    private static final int WARM_UP_SECONDS = Scale.of(30, 1);
 
     /** The other journals reach their full size, and the history records the start. */
-    private static final int SETTLING_SECONDS = 100;
+    private static final int SETTLING_SECONDS = Scale.of(100, 1);
 
     /** Lets a shared journal reach its full size, which happens once per start. */
     private static final int WARM_UP_MESSAGES_PER_TICK = 4;

@@ -1,11 +1,8 @@
-package dev.mqttdq.brokers;
+package dev.mqttdq.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.testkit.Ports;
-import dev.mqttdq.testkit.Programs;
-import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A broker with its default limits, on the loopback interface, in a directory of the test. */
-final class BrokerProcess implements TestBroker {
+public final class BrokerProcess implements TestBroker {
 
     /** The conda environment with mosquitto 2.0.20 and RabbitMQ; see {@code .ci/install}. */
     private static final Path ENVIRONMENT = Path.of(System.getProperty("brokers.dir", "/opt/mqtt-dq-ci/brokers"));
@@ -47,11 +44,11 @@ final class BrokerProcess implements TestBroker {
                 .redirectOutput(log.toFile());
     }
 
-    static TestBroker mosquitto(Path directory) {
+    public static TestBroker mosquitto(Path directory) {
         return new BrokerProcess(directory, ENVIRONMENT.resolve("sbin/mosquitto"), "exec \"$0\" -p $1");
     }
 
-    static TestBroker nats(Path directory) {
+    public static TestBroker nats(Path directory) {
         return new BrokerProcess(directory, "nats-server", """
                 cat > nats.conf <<END
                 server_name: test
@@ -63,12 +60,17 @@ final class BrokerProcess implements TestBroker {
                 """);
     }
 
-    static TestBroker rabbitMq(Path directory) {
-        return new BrokerProcess(
-                directory, ENVIRONMENT.resolve("lib/rabbitmq/sbin/rabbitmq-server"), """
+    public static TestBroker rabbitMq(Path directory) {
+        return rabbitMq(directory, "");
+    }
+
+    /** @param settings further lines of {@code rabbitmq.conf} */
+    public static TestBroker rabbitMq(Path directory, String settings) {
+        return new BrokerProcess(directory, ENVIRONMENT.resolve("lib/rabbitmq/sbin/rabbitmq-server"), """
                 cat > rabbitmq.conf <<END
                 listeners.tcp = none
                 mqtt.listeners.tcp.1 = 127.0.0.1:$1
+                %s
                 END
                 echo '[rabbitmq_mqtt].' > plugins
                 export PATH="%s/bin:$PATH" HOME="$PWD" ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$2 RABBITMQ_DIST_PORT=$3
@@ -77,10 +79,11 @@ final class BrokerProcess implements TestBroker {
                 export RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
                 epmd &
                 "$0"
-                """.formatted(ENVIRONMENT));
+                """.formatted(
+                        settings, ENVIRONMENT));
     }
 
-    static TestBroker artemis(Path directory) {
+    public static TestBroker artemis(Path directory) {
         return new BrokerProcess(directory, ARTEMIS, """
                 "$0" create instance --silent --user a --password a --allow-anonymous --host 127.0.0.1 --no-web --no-autotune \\
                   --java-memory 512M --default-port $2 --no-amqp-acceptor --no-hornetq-acceptor --no-stomp-acceptor

@@ -1,9 +1,10 @@
-package dev.mqttdq.bridge;
+package dev.mqttdq.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
@@ -29,7 +30,7 @@ import org.springframework.util.FileSystemUtils;
 final class LinkBench {
 
     private static final int PAYLOAD_BYTES = 256;
-    private static final int PHASE_SECONDS = 10;
+    private static final int PHASE_SECONDS = Scale.of(10, 1);
     private static final String CONFIG = """
             defaults = v2
             local.server = "%s"
