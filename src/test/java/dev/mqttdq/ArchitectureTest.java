@@ -82,6 +82,7 @@ class ArchitectureTest {
             Map.entry("mqtt.connection", List.of("Packets")),
             Map.entry("mqtt.shared", List.of()),
             Map.entry("store.record", List.of()),
+            Map.entry("store.index", List.of()),
             Map.entry("store.partition", List.of("PartitionQueues")),
             Map.entry("store.disk", List.of("DiskEngine", "MigrationMarker")),
             Map.entry("store.kafka", List.of("KafkaEngine", "KafkaImport")),

@@ -39,6 +39,8 @@ public enum DropReason implements Labelled {
     TOO_OLD,
     /** The queue holds more messages or bytes than its limits, and this was the oldest that was not sent. */
     LIMIT,
+    /** Its group holds more messages than its limit, and this was the oldest that was not sent. */
+    GROUP_LIMIT,
     /** It was rejected {@code max_deliveries} times. */
     MAX_DELIVERIES,
     /** Its key could not be computed, and it was not stored. */
@@ -55,7 +57,7 @@ public enum DropReason implements Labelled {
     CLOCK_STEP;
 
     private static final List<DropReason> OF_BRIDGES =
-            List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, MAX_DELIVERIES, KEY_FAILED)));
+            List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, GROUP_LIMIT, MAX_DELIVERIES, KEY_FAILED)));
 
     /** The reasons that apply to bridges, in order. */
     public static List<DropReason> ofBridges() {

@@ -29,8 +29,11 @@ import org.jspecify.annotations.Nullable;
  * {@link PartitionSettings.Use#LATEST_OF_BRIDGE} with the topic as the key, a stored message drops the previous one
  * with the same key ({@link DropReason#REPLACED}). If that one is dispatched, it stays with its reader, and is dropped
  * when it is released or rewound. So at most one message per key is due, at any time and after any crash, and it is the
- * newest unsettled one. Only after a crash can it be older than a settled one: if it was still dispatched when the
- * newer one was settled and when the process crashed.
+ * newest. A dispatched message leaves the log no later than the one that superseded it.
+ *
+ * <p><b>Groups.</b> With {@link PartitionSettings#groupLevels}, one message of a group is dispatched at a time, and the
+ * groups take turns. A released or retried message stays the first of its group. A delayed one joins the end of its
+ * group when it is due.
  *
  * <p><b>Limits.</b> {@link QueueLimits} bound the size and the age. A message is dropped when it becomes too old by the
  * wall clock, and is never dispatched after that. Messages expire in order, so after the clock is set back, some may
@@ -94,6 +97,15 @@ public interface PartitionQueue extends AutoCloseable {
      * is due. At most one poll may be open: a later one replaces it, and {@link #rewind} withdraws it.
      */
     void poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
+
+    /** Like {@link #poll}, but only for the requested groups. One of each kind may be open. */
+    void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
+
+    /** Sets whether {@link #pollGroups} serves a group, which need not have messages yet. */
+    void requestGroup(String group, boolean requested);
+
+    /** Lists the groups with messages whose name contains a text, from one name on. Fails as {@link #browse} does. */
+    CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit);
 
     /**
      * From now on, tests each message before it is dispatched, on the partition's thread. One that the test accepts is
@@ -168,7 +180,12 @@ public interface PartitionQueue extends AutoCloseable {
      *
      * @return their number; fails as {@link #browse} does
      */
-    CompletableFuture<Integer> delete(List<Long> offsets);
+    default CompletableFuture<Integer> delete(List<Long> offsets) {
+        return settleQueued(offsets, Settlement.dropped(DropReason.DELETED));
+    }
+
+    /** Like {@link #delete}, with any outcome. */
+    CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement);
 
     /** The state as of the last completed step, and broken while a step hangs; never blocks. */
     PartitionSnapshot snapshot();

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the
  *     previous function, all messages are read again. Its {@code toString} must identify it across processes.
  * @param commitInterval how long the caller collects messages before it appends them; the log then saves writes in turn
- * @param waitsWhenFull whether appends wait at {@code maxTotalBytes}, so that nothing is dropped
+ * @param waitsWhenFull whether appends wait at {@code maxTotalBytes} and the size limits, so that nothing is dropped
+ * @param groupLevels the number of topic levels that form a message's group; 0 for no groups. Not with priorities.
+ * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -27,7 +29,9 @@ public record PartitionSettings(
         QueueLimits limits,
         @Nullable ToIntFunction<BridgeMessage> priority,
         Duration commitInterval,
-        boolean waitsWhenFull) {
+        boolean waitsWhenFull,
+        int groupLevels,
+        boolean dropsExpired) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -61,7 +65,7 @@ public record PartitionSettings(
             Use use,
             QueueLimits limits,
             @Nullable ToIntFunction<BridgeMessage> priority) {
-        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false);
+        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false, 0, false);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -82,17 +86,72 @@ public record PartitionSettings(
     /** A copy with this priority function, or none. */
     public PartitionSettings preferring(@Nullable ToIntFunction<BridgeMessage> other) {
         return new PartitionSettings(
-                segmentBytes, maxTotalBytes, syncAlways, use, limits, other, commitInterval, waitsWhenFull);
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                other,
+                commitInterval,
+                waitsWhenFull,
+                groupLevels,
+                dropsExpired);
     }
 
     /** A copy with this commit interval. */
     public PartitionSettings committingEvery(Duration interval) {
         return new PartitionSettings(
-                segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, interval, waitsWhenFull);
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                interval,
+                waitsWhenFull,
+                groupLevels,
+                dropsExpired);
     }
 
     public PartitionSettings waitingWhenFull(boolean waits) {
         return new PartitionSettings(
-                segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, commitInterval, waits);
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                commitInterval,
+                waits,
+                groupLevels,
+                dropsExpired);
+    }
+
+    public PartitionSettings groupedBy(int levels) {
+        return new PartitionSettings(
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                commitInterval,
+                waitsWhenFull,
+                levels,
+                dropsExpired);
+    }
+
+    public PartitionSettings droppingExpired() {
+        return new PartitionSettings(
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                commitInterval,
+                waitsWhenFull,
+                groupLevels,
+                true);
     }
 }

@@ -4,7 +4,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much a message queue keeps. {@link Long#MAX_VALUE} stands for no limit, in each of the three.
+ * How much a message queue keeps. {@link Long#MAX_VALUE} stands for no limit.
  *
  * <p>The oldest undispatched messages are dropped one by one, including the newest if necessary, until the queue is
  * within its limits. Dispatched messages count but are never dropped. Only they can exceed the limits, and only until
@@ -17,12 +17,14 @@ import org.jspecify.annotations.Nullable;
  *     milliseconds
  * @param evictionHandler receives each evicted message and the reason on the partition's thread, and must settle it
  *     like a dispatched one; null to drop such messages at once
+ * @param maxGroupMessages maximum number of messages in one group, whose newest is always kept
  */
 public record QueueLimits(
         long maxMessages,
         long maxMessageBytes,
         long retentionMillis,
-        @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
+        @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
+        long maxGroupMessages) {
 
     /** Keeps everything. */
     public static final QueueLimits NONE = new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
@@ -30,5 +32,13 @@ public record QueueLimits(
     /** Drops evicted messages at once. */
     public QueueLimits(long maxMessages, long maxMessageBytes, long retentionMillis) {
         this(maxMessages, maxMessageBytes, retentionMillis, null);
+    }
+
+    public QueueLimits(
+            long maxMessages,
+            long maxMessageBytes,
+            long retentionMillis,
+            @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
+        this(maxMessages, maxMessageBytes, retentionMillis, evictionHandler, Long.MAX_VALUE);
     }
 }

@@ -9,6 +9,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -291,14 +292,27 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
-    public synchronized CompletableFuture<Integer> delete(List<Long> offsets) {
+    public synchronized CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement) {
         int before = settled.size();
-        offsets.stream().filter(due::remove).forEach(this::deleted);
+        offsets.stream()
+                .filter(offset -> due.remove(offset) || retried.remove(offset))
+                .forEach(offset -> settled.put(offset, settlement));
         return CompletableFuture.completedFuture(settled.size() - before);
     }
 
-    private void deleted(long offset) {
-        settled.put(offset, Settlement.dropped(DropReason.DELETED));
+    @Override
+    public void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        throw new UnsupportedOperationException("without groups");
+    }
+
+    @Override
+    public void requestGroup(String group, boolean requested) {
+        throw new UnsupportedOperationException("without groups");
+    }
+
+    @Override
+    public CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit) {
+        throw new UnsupportedOperationException("without groups");
     }
 
     private void tell(Runnable answer) {

@@ -1,9 +1,9 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.record.StoredRecord;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -46,13 +46,20 @@ final class DispatchedMessages {
     private long nextOffset;
     private boolean retriedNext;
 
+    /** Whether a group index decides what is due. Messages are then dispatched in any order, and have no ranks. */
+    private boolean grouped;
+
     /**
      * The metadata of a dispatched message.
      *
      * @param bytes the size of its record
-     * @param superseded whether a newer message with its key was stored
+     * @param outdated why it is dropped if it is released; null if it is still valid
      */
-    record Dispatch(long rank, int bytes, long arrivedAtMillis, boolean superseded) {}
+    record Dispatch(
+            long rank,
+            int bytes,
+            long arrivedAtMillis,
+            @Nullable DropReason outdated) {}
 
     DispatchedMessages(SettledOffsets settled) {
         this.settled = settled;
@@ -121,7 +128,7 @@ final class DispatchedMessages {
 
     void add(long rank, StoredRecord record) {
         long offset = record.offset();
-        Dispatch earlier = byOffset.put(offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), false));
+        Dispatch earlier = byOffset.put(offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), null));
         Assert.state(earlier == null, "a message is dispatched twice");
         if (retried.remove(rank)) {
             retriedNext = false;
@@ -130,7 +137,9 @@ final class DispatchedMessages {
         }
         skipped.remove(rank);
         behind.remove(offset);
-        nextOffset = Math.max(nextOffset, offset + 1);
+        if (!grouped) {
+            nextOffset = Math.max(nextOffset, offset + 1);
+        }
     }
 
     /** Makes a message due by its priority instead of its offset alone. */
@@ -185,20 +194,23 @@ final class DispatchedMessages {
         return count;
     }
 
-    /** Records that a newer message with the same key is stored; false if this one is not dispatched. */
-    boolean supersede(long offset) {
+    /** Records that a message was replaced or has expired; false if it is not dispatched. */
+    boolean markOutdated(long offset, DropReason reason) {
         Dispatch message = byOffset.get(offset);
         if (message != null) {
-            byOffset.put(offset, new Dispatch(message.rank(), message.bytes(), message.arrivedAtMillis(), true));
+            byOffset.put(offset, new Dispatch(message.rank(), message.bytes(), message.arrivedAtMillis(), reason));
         }
         return message != null;
     }
 
-    List<Long> superseded() {
-        return byOffset.entrySet().stream()
-                .filter(entry -> entry.getValue().superseded())
-                .map(Map.Entry::getKey)
-                .toList();
+    Map<Long, DropReason> outdated() {
+        Map<Long, DropReason> reasons = new TreeMap<>();
+        byOffset.forEach((offset, message) -> {
+            if (message.outdated() != null) {
+                reasons.put(offset, message.outdated());
+            }
+        });
+        return reasons;
     }
 
     /**
@@ -208,7 +220,11 @@ final class DispatchedMessages {
      */
     void release(long offset, boolean alternating) {
         Dispatch message = byOffset.remove(offset);
-        if (message != null) {
+        if (message != null && grouped) {
+            if (offset < nextOffset) {
+                behind.add(offset);
+            }
+        } else if (message != null) {
             behind.add(offset);
             if (alternating) {
                 retried.add(message.rank());
@@ -247,11 +263,12 @@ final class DispatchedMessages {
     /** Makes all dispatched messages due again, except those in flight. */
     void rewind(Set<Long> inflight) {
         byOffset.keySet().retainAll(inflight);
-        startOver();
+        startOver(grouped);
     }
 
     /** Forgets the state of all undispatched messages, which are then due in offset order. */
-    void startOver() {
+    void startOver(boolean byGroups) {
+        grouped = byGroups;
         released.clear();
         retried.clear();
         skipped.clear();

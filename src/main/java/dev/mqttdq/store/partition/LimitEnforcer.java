@@ -2,8 +2,10 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.index.GroupIndex;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -28,6 +30,7 @@ final class LimitEnforcer {
     private final PartitionContent content;
     private final InstantSource clock;
     private QueueLimits limits;
+    private boolean waitsWhenFull;
     /** The earliest arrival among the messages, or an earlier time. Its age can change with a step of the clock. */
     private long earliestArrival;
 
@@ -37,16 +40,17 @@ final class LimitEnforcer {
 
     private long evictingBytes;
 
-    LimitEnforcer(PartitionContent content, InstantSource clock, QueueLimits limits) {
+    LimitEnforcer(PartitionContent content, InstantSource clock, PartitionSettings settings) {
         this.content = content;
         this.clock = clock;
-        this.limits = limits;
-        reconfigure(limits);
+        limits = settings.limits();
+        reconfigure(settings);
     }
 
     /** The limits apply from the next step. */
-    void reconfigure(QueueLimits newLimits) {
-        limits = newLimits;
+    void reconfigure(PartitionSettings settings) {
+        limits = settings.limits();
+        waitsWhenFull = settings.waitsWhenFull();
         recheckAge();
     }
 
@@ -102,20 +106,44 @@ final class LimitEnforcer {
     }
 
     void step() {
+        if (!content.indexes().dropExpired()) {
+            // No valid message may be dropped while expired ones take up the room.
+            unfinished = true;
+            return;
+        }
+        content.indexes().fillGroups();
         int left = DROPS_PER_STEP;
         if (isTooOld(earliestArrival)) {
             left -= content.dropOldest(DropReason.TOO_OLD, left, oldest -> isTooOld(oldest.arrivedAtMillis()));
             StoredRecord oldest = content.oldest();
             earliestArrival = oldest == null ? Long.MAX_VALUE : oldest.arrivedAtMillis();
         }
-        if (isOverLimit()) {
+        left -= dropGroupExcess(left);
+        if (!waitsWhenFull && isOverLimit()) {
             left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit());
         }
         unfinished = left == 0;
     }
 
+    private int dropGroupExcess(int max) {
+        GroupIndex groups = content.indexes().groups();
+        if (groups == null) {
+            return 0;
+        }
+        groups.limitTo(limits.maxGroupMessages());
+        int dropped = 0;
+        while (dropped < max && canEvict() && groups.nextExcess() != GroupIndex.NONE) {
+            StoredRecord oldest = content.unsettledRecord(groups.nextExcess());
+            if (oldest != null) {
+                content.evict(oldest, DropReason.GROUP_LIMIT);
+            }
+            dropped++;
+        }
+        return dropped;
+    }
+
     private boolean isOverLimit() {
-        return content.totals().messages() - evicting.size() > limits.maxMessages()
+        return content.messages() - evicting.size() > limits.maxMessages()
                 || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
     }
 
@@ -123,10 +151,11 @@ final class LimitEnforcer {
      * How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} if none is needed until something changes.
      */
     long waitNanos() {
+        long wait = content.indexes().waitNanos();
         if (!canEvict()) {
-            return Long.MAX_VALUE;
+            return wait;
         }
-        return unfinished ? 0 : nanosUntil(tooOldAt(earliestArrival), clock);
+        return unfinished ? 0 : Math.min(wait, nanosUntil(tooOldAt(earliestArrival), clock));
     }
 
     /**

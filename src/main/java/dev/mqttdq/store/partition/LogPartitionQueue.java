@@ -1,6 +1,7 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -25,8 +26,11 @@ final class LogPartitionQueue implements PartitionQueue {
     private final PartitionWorker worker;
     private final PartitionRunner runner;
 
+    private volatile PartitionSettings settings;
+
     LogPartitionQueue(PartitionContext context, PartitionSettings settings) {
         this.context = context;
+        this.settings = settings;
         worker = new PartitionWorker(context, inbox, settings);
         runner = new PartitionRunner(context, inbox, worker);
     }
@@ -57,6 +61,28 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        inbox.offer(() -> worker.reads().pollGroups(maxMessages, maxBytes, listener));
+    }
+
+    @Override
+    public void requestGroup(String group, boolean requested) {
+        if (requested) {
+            inbox.offer(() -> {
+                context.requestedGroups().add(group);
+                worker.ifOpen(open -> open.indexes().requested(group));
+            });
+        } else {
+            inbox.offerLazily(() -> context.requestedGroups().remove(group));
+        }
+    }
+
+    @Override
+    public CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit) {
+        return submit(content -> content.listGroups(from, containing, limit));
+    }
+
+    @Override
     public void dropOutdated(Predicate<StoredMessage> test) {
         inbox.offerLazily(() -> worker.reads().dropOutdated(test));
     }
@@ -68,7 +94,13 @@ final class LogPartitionQueue implements PartitionQueue {
 
     @Override
     public void settle(List<Long> offsets, Settlement settlement) {
-        inbox.offerLazily(() -> worker.ifOpen(open -> offsets.forEach(offset -> open.settle(offset, settlement))));
+        Runnable request = () -> worker.ifOpen(open -> offsets.forEach(offset -> open.settle(offset, settlement)));
+        if (settings.groupLevels() > 0 || settings.use().isQueue() && settings.waitsWhenFull()) {
+            // The next message of the group, or a publisher, waits for it.
+            inbox.offer(request);
+        } else {
+            inbox.offerLazily(request);
+        }
     }
 
     @Override
@@ -123,8 +155,8 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
-    public CompletableFuture<Integer> delete(List<Long> offsets) {
-        return submit(content -> content.delete(offsets));
+    public CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement) {
+        return submit(content -> content.settleQueued(offsets, settlement));
     }
 
     private <T> CompletableFuture<T> submit(Function<PartitionContent, T> operation) {
@@ -151,6 +183,7 @@ final class LogPartitionQueue implements PartitionQueue {
 
     @Override
     public void reconfigure(PartitionSettings settings) {
+        this.settings = settings;
         inbox.offer(() -> worker.reconfigure(settings));
     }
 

@@ -43,9 +43,9 @@ final class LogWriter {
         long found = log.totals().messages() + log.lostRecords();
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), 0, log.lostRecords());
         try {
-            content.index();
+            content.indexes().build();
         } catch (RuntimeException | OutOfMemoryError e) {
-            content.releaseKeys();
+            content.indexes().close();
             throw e;
         }
         counters.found(found);
@@ -108,7 +108,17 @@ final class LogWriter {
             return Long.MAX_VALUE;
         }
         Totals totals = log.totals();
-        return Math.max(totals.messages() == 0 ? 1 : 0, settings.maxTotalBytes() - totals.diskShare());
+        long room = Math.min(
+                settings.maxTotalBytes() - totals.diskShare(), settings.limits().maxMessageBytes() - totals.bytes());
+        return Math.max(totals.messages() == 0 ? 1 : 0, room);
+    }
+
+    /** How many messages may be appended now. */
+    long roomMessages() {
+        if (!settings.waitsWhenFull()) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(0, settings.limits().maxMessages() - log.totals().messages());
     }
 
     boolean needsCheckpoint() {
@@ -137,9 +147,9 @@ final class LogWriter {
         Totals left = log.totals();
         String problem = failure == null ? log.problem() : failure;
         return new PartitionSnapshot(
-                left.messages() - content.dispatched() + unrecorded.buffered(),
+                content.messages() - content.dispatched() + unrecorded.buffered(),
                 content.dispatched() + unrecorded.dispatched(),
-                left.messages(),
+                content.messages(),
                 content.dispatched(),
                 content.deferred(),
                 log.settled().gaps(),
@@ -147,7 +157,7 @@ final class LogWriter {
                 left.bytes(),
                 log.settled().low(),
                 content.oldestArrivalMillis(),
-                problem == null ? content.problem() : problem,
+                problem == null ? content.indexes().problem() : problem,
                 failure != null);
     }
 }

@@ -1,30 +1,26 @@
 package dev.mqttdq.store.partition;
 
-import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
-import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessage;
-import dev.mqttdq.store.StreamKeys;
-import dev.mqttdq.store.engine.MessageTag;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.engine.Totals;
+import dev.mqttdq.store.index.GroupIndex;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +36,8 @@ final class PartitionContent {
     /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
     private static final int MAX_SKIPPED = 10_000;
 
+    private static final Settlement REPLACED = Settlement.dropped(DropReason.REPLACED);
+
     private final PartitionId id;
 
     private final SettledOffsets settled;
@@ -49,14 +47,10 @@ final class PartitionContent {
     private final LimitEnforcer limits;
     private final InstantSource clock;
     private final StallWatch stalls;
-    private final KeyBudget keyBudget;
+    private final PartitionIndexes indexes;
+    private final SupersededMessages superseded;
     private PartitionSettings settings;
-    /** Whether the keys and priorities of all messages are known, as far as they matter. */
-    private boolean indexed;
-    /** Null if the partition has no keys, or is not indexed yet. */
-    private @Nullable KeyIndex keys;
 
-    private @Nullable Tagger tagger;
     /** Whether the last dispatch stopped at {@link #MAX_SKIPPED}, so that more messages may be due already. */
     private boolean skipping;
 
@@ -71,100 +65,35 @@ final class PartitionContent {
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
-        this.keyBudget = context.keys();
-        this.limits = new LimitEnforcer(this, clock, settings.limits());
+        this.superseded = new SupersededMessages(dispatched);
+        this.indexes = new PartitionIndexes(context, settings, this, log, dispatched);
+        this.limits = new LimitEnforcer(this, clock, settings);
     }
 
-    /** Limits apply at once; the use and the priorities with the next {@link #index}. */
+    /** Limits apply at once; the other settings with the next {@link PartitionIndexes#build}. */
     void reconfigure(PartitionSettings next) {
-        limits.reconfigure(next.limits());
-        indexed &= next.use() == settings.use() && Objects.equals(next.priority(), settings.priority());
+        limits.reconfigure(next);
+        indexes.reconfigure(next);
         settings = next;
     }
 
-    /**
-     * Reads the keys and priorities of all unsettled messages, if they are needed and not known. Of several messages
-     * with the same key, all but the last are dropped.
-     */
-    void index() {
-        if (indexed) {
-            return;
-        }
-        boolean keyed = settings.use() == Use.LAST_VALUE_QUEUE || settings.use() == Use.LATEST_OF_BRIDGE;
-        releaseKeys();
-        keys = keyed ? new KeyIndex(keyBudget) : null;
-        dispatched.startOver();
-        tagger = keyed || settings.priority() != null ? new Tagger(settings, keys) : null;
-        log.readTags(tagger, tag -> {
-            stalls.progress();
-            index(tag);
-        });
-        indexed = true;
+    PartitionIndexes indexes() {
+        return indexes;
     }
 
-    /** Frees the key index for other partitions. */
-    void releaseKeys() {
-        if (keys != null) {
-            keys.clear();
+    /** Drops a message because a newer one has its key. */
+    void replace(long offset, int bytes, long newest) {
+        if (offset != newest) {
+            superseded.replaced(offset, newest);
         }
+        dropWhenQueued(offset, bytes, DropReason.REPLACED);
     }
 
-    /** Null unless outdated messages are kept because their keys do not fit into memory. */
-    @Nullable
-    String problem() {
-        return keys != null && keys.isIncomplete(settled)
-                ? "the key index is full, so newer messages do not replace older ones for some keys; nothing is lost; raise -Xmx"
-                : null;
-    }
-
-    private final class Tagger implements PartitionLog.Tagger {
-        private final PartitionSettings rules;
-        private final @Nullable KeyIndex hashes;
-
-        Tagger(PartitionSettings rules, @Nullable KeyIndex hashes) {
-            this.rules = rules;
-            this.hashes = hashes;
-        }
-
-        @Override
-        public String scheme() {
-            return rules.use() + " " + rules.priority();
-        }
-
-        @Override
-        public void read(long from, long to, Consumer<MessageTag> reader) {
-            PartitionContent.this.read(from, to, record -> {
-                StoredMessage message = decode(record);
-                if (message != null) {
-                    reader.accept(tag(message.message(), message.key(), record.offset(), record.size()));
-                }
-            });
-        }
-
-        MessageTag tag(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
-            String topicKey = Append.isRestored(ownKey) || Append.isReplayed(ownKey) ? null : message.topic();
-            String key = rules.use() == Use.LATEST_OF_BRIDGE ? topicKey : ownKey;
-            boolean resent =
-                    rules.use() == Use.LATEST_OF_BRIDGE && Append.RESENT.equals(StreamKeys.withoutStream(ownKey));
-            ToIntFunction<BridgeMessage> priority = rules.priority();
-            return new MessageTag(
-                    offset,
-                    bytes,
-                    hashes == null || key == null ? null : hashes.hash(key),
-                    resent ? message.arrivedAtMillis() : Long.MAX_VALUE,
-                    priority == null ? 0 : priority.applyAsInt(message));
-        }
-    }
-
-    private void index(MessageTag tag) {
-        KeyIndex.Newest added = new KeyIndex.Newest(tag.offset(), tag.bytes(), tag.resentArrival());
-        KeyIndex.Newest outdated = keys == null || tag.key() == null ? null : keys.put(tag.key(), added, settled);
-        if (outdated != null && !dispatched.supersede(outdated.offset()) && !settled.contains(outdated.offset())) {
-            markSettled(outdated.offset(), outdated.bytes());
-            unrecorded.add(Settlement.dropped(DropReason.REPLACED), 0, 1);
-        }
-        if (settings.priority() != null && dispatched.get(tag.offset()) == null) {
-            dispatched.prefer(tag.offset(), tag.priority());
+    /** Drops a message now, or else if its reader releases it. */
+    void dropWhenQueued(long offset, int bytes, DropReason reason) {
+        if (!dispatched.markOutdated(offset, reason) && !settled.contains(offset)) {
+            markSettled(offset, bytes);
+            unrecorded.add(Settlement.dropped(reason), 0, 1);
         }
     }
 
@@ -184,9 +113,7 @@ final class PartitionContent {
         for (int i = 0; i < sizes.length; i++) {
             Append stored = messages.get(i);
             limits.becameDue(stored.message().arrivedAtMillis());
-            if (indexed && tagger != null) {
-                index(tagger.tag(stored.message(), stored.key(), firstOffset + i, sizes[i]));
-            }
+            indexes.stored(stored, firstOffset + i, sizes[i]);
         }
     }
 
@@ -203,8 +130,13 @@ final class PartitionContent {
         return log.totals();
     }
 
+    /** The messages whose outcome is still open. */
+    long messages() {
+        return totals().messages() + superseded.withdrawn().size();
+    }
+
     int dispatched() {
-        return dispatched.size();
+        return dispatched.size() + superseded.withdrawn().size();
     }
 
     PendingSettlements unrecorded() {
@@ -233,20 +165,19 @@ final class PartitionContent {
      * Adds the next messages to a batch, up to both limits but at least one if any is due. The messages in the batch
      * are dispatched even if this throws.
      */
-    void dispatch(
-            int maxMessages,
-            long maxBytes,
-            long heldFrom,
-            Predicate<StoredMessage> outdated,
-            List<StoredMessage> batch) {
-        index();
+    void dispatch(PendingReads.Poll poll, long heldFrom, Predicate<StoredMessage> outdated, List<StoredMessage> batch) {
+        indexes.build();
+        GroupIndex groups = indexes.groups();
+        if (groups == null && poll.ofRequestedGroups()) {
+            return;
+        }
         long now = clock.millis();
         dispatched.endDelays(now);
         skipping = false;
         long bytes = 0;
         int skipped = 0;
-        while (batch.size() < maxMessages && !skipping) {
-            long rank = dispatched.due(log.endOffset());
+        while (batch.size() < poll.maxMessages() && !skipping) {
+            long rank = nextRank(groups, poll);
             if (DispatchedMessages.offset(rank) >= Math.min(heldFrom, log.endOffset())) {
                 return;
             }
@@ -254,7 +185,7 @@ final class PartitionContent {
             if (due == null) {
                 continue;
             }
-            if (!batch.isEmpty() && bytes + due.size() > maxBytes) {
+            if (!batch.isEmpty() && bytes + due.size() > poll.maxBytes()) {
                 return;
             }
             if (limits.isTooOld(due.arrivedAtMillis())) {
@@ -271,10 +202,16 @@ final class PartitionContent {
                 drop(due, DropReason.REPLACED);
                 continue;
             }
-            long heldUntil = settings.use().isQueue() ? message.message().heldUntilMillis() : now;
+            // A message is in its group only once it is due.
+            long heldUntil = settings.use().isQueue() && groups == null
+                    ? message.message().heldUntilMillis()
+                    : now;
             // After a clock was set back, a message may seem to come from the future.
             if (heldUntil <= Math.max(now, due.arrivedAtMillis())) {
                 dispatched.add(rank, due);
+                if (groups != null) {
+                    groups.dispatched(due.offset());
+                }
                 batch.add(message);
                 bytes += due.size();
             } else {
@@ -283,6 +220,28 @@ final class PartitionContent {
                 skipping = skipped == MAX_SKIPPED;
             }
         }
+    }
+
+    private long nextRank(@Nullable GroupIndex groups, PendingReads.Poll poll) {
+        if (groups == null) {
+            return dispatched.due(log.endOffset());
+        }
+        return poll.ofRequestedGroups() ? groups.nextRequested() : groups.next();
+    }
+
+    /** See {@code PartitionQueue.groups}. */
+    List<GroupBacklog> listGroups(String from, String containing, int limit) {
+        indexes.build();
+        GroupIndex groups = indexes.groups();
+        if (groups == null) {
+            return List.of();
+        }
+        List<GroupBacklog> found = new ArrayList<>();
+        for (GroupIndex.Summary group : groups.list(from, containing, limit)) {
+            StoredRecord first = unsettledRecord(group.firstOffset());
+            found.add(new GroupBacklog(group.name(), group.messages(), first == null ? 0 : first.arrivedAtMillis()));
+        }
+        return found;
     }
 
     /** Nanoseconds until a message becomes due without any request. */
@@ -294,7 +253,7 @@ final class PartitionContent {
      * Drops a message that exceeds a limit, or passes it to the eviction handler. Does nothing while that handler is
      * saturated.
      */
-    private void evict(StoredRecord record, DropReason reason) {
+    void evict(StoredRecord record, DropReason reason) {
         BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
         if (evictionHandler == null) {
             drop(record, reason);
@@ -303,6 +262,7 @@ final class PartitionContent {
         StoredMessage message = limits.canEvict() ? decode(record) : null;
         if (message != null) {
             dispatched.add(record.offset(), record);
+            indexes.removed(record.offset());
             limits.evicting(record);
             evictionHandler.accept(message, reason);
         }
@@ -348,23 +308,24 @@ final class PartitionContent {
         return found;
     }
 
-    /** Drops those of the messages that are neither dispatched nor settled, and returns their number. */
-    int delete(List<Long> offsets) {
-        int deleted = 0;
+    /** Settles those of the messages that are neither dispatched nor settled, and returns their number. */
+    int settleQueued(List<Long> offsets, Settlement settlement) {
+        int count = 0;
         for (long offset : offsets) {
-            boolean queued = offset < log.endOffset() && !settled.contains(offset) && dispatched.get(offset) == null;
-            StoredRecord record = queued ? record(offset) : null;
+            StoredRecord record = dispatched.get(offset) == null ? unsettledRecord(offset) : null;
             if (record != null) {
-                drop(record, DropReason.DELETED);
-                deleted++;
+                markSettled(offset, record.size());
+                unrecorded.add(settlement, 0, 1);
+                count++;
             }
         }
-        return deleted;
+        return count;
     }
 
     /** Reads a dispatched, unsettled message; null for any other. */
     @Nullable
     StoredMessage fetch(long offset) {
+        countIfWithdrawn(offset, REPLACED);
         StoredRecord record = null;
         // A repair may have recovered the message. If not, it is no longer dispatched.
         while (record == null && dispatched.get(offset) != null) {
@@ -378,20 +339,36 @@ final class PartitionContent {
         DispatchedMessages.Dispatch message = dispatched.remove(offset);
         if (message != null) {
             markSettled(offset, message.bytes());
+            indexes.returned(offset);
+            unrecorded.add(settlement, 1, 0);
+        } else {
+            countIfWithdrawn(offset, settlement);
+        }
+    }
+
+    private void countIfWithdrawn(long offset, Settlement settlement) {
+        if (superseded.withdrawn().remove(offset)) {
+            indexes.returned(offset);
             unrecorded.add(settlement, 1, 0);
         }
+    }
+
+    /** Counts the withdrawn messages, whose outcome the reader will no longer report. */
+    void countWithdrawn() {
+        List.copyOf(superseded.withdrawn()).forEach(offset -> countIfWithdrawn(offset, REPLACED));
     }
 
     /** Makes a dispatched message due again, or drops it if it is outdated; does nothing for any other. */
     void release(long offset, boolean alternating) {
         DispatchedMessages.Dispatch message = dispatched.get(offset);
         if (message == null) {
-            return;
-        }
-        boolean tooOld = limits.evictionHandler() == null && limits.isTooOld(message.arrivedAtMillis());
-        if (tooOld || message.superseded()) {
-            settle(offset, Settlement.dropped(tooOld ? DropReason.TOO_OLD : DropReason.REPLACED));
+            countIfWithdrawn(offset, REPLACED);
+        } else if (limits.evictionHandler() == null && limits.isTooOld(message.arrivedAtMillis())) {
+            settle(offset, Settlement.dropped(DropReason.TOO_OLD));
+        } else if (message.outdated() != null) {
+            settle(offset, Settlement.dropped(message.outdated()));
         } else {
+            indexes.returned(offset);
             dispatched.release(offset, alternating);
             limits.becameDue(message.arrivedAtMillis());
         }
@@ -410,11 +387,12 @@ final class PartitionContent {
         return dispatched.deferred();
     }
 
-    /** Makes all dispatched messages due again, except those in flight. Drops those that are superseded. */
+    /** Makes all dispatched messages due again, except those in flight. Drops those that are outdated. */
     void rewind(Set<Long> inflight) {
-        dispatched.superseded().forEach(offset -> settle(offset, Settlement.dropped(DropReason.REPLACED)));
+        countWithdrawn();
+        dispatched.outdated().forEach((offset, reason) -> settle(offset, Settlement.dropped(reason)));
         dispatched.rewind(inflight);
-        indexed &= settings.priority() == null;
+        indexes.rewound();
         limits.recheckAge();
     }
 
@@ -440,6 +418,16 @@ final class PartitionContent {
         return oldestArrivalMillis;
     }
 
+    /** Null if the record is settled, or turns out to be lost. */
+    @Nullable
+    StoredRecord unsettledRecord(long offset) {
+        StoredRecord record = null;
+        while (record == null && offset < log.endOffset() && !settled.contains(offset)) {
+            record = record(offset);
+        }
+        return record;
+    }
+
     /** An unsettled record; null if it was lost, or if the log repaired itself and must be read again. */
     private @Nullable StoredRecord record(long offset) {
         PartitionLog.Read read = log.read(offset);
@@ -450,7 +438,9 @@ final class PartitionContent {
         return read instanceof PartitionLog.Intact intact ? intact.record() : null;
     }
 
-    private @Nullable StoredMessage decode(StoredRecord record) {
+    /** Null if the record is corrupt, which counts it as lost. */
+    @Nullable
+    StoredMessage decode(StoredRecord record) {
         try {
             return record.decode();
         } catch (StorageException e) {
@@ -468,6 +458,7 @@ final class PartitionContent {
         int gone = dispatched.remove(from, to);
         dispatched.forgetDeferred(from, to);
         limits.settled(from, to);
+        indexes.lost(from, to);
 
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
     }
@@ -478,8 +469,13 @@ final class PartitionContent {
         limits.settled(offset, offset + 1);
         dispatched.forgetDeferred(offset, offset + 1);
         log.settle(offset, bytes);
-        if (keys != null) {
-            keys.forget(settled, totals().messages());
+        indexes.removed(offset);
+        for (long older : superseded.takeOlderThan(offset)) {
+            DispatchedMessages.Dispatch message = dispatched.remove(older);
+            if (message != null) {
+                markSettled(older, message.bytes());
+                superseded.withdrawn().add(older);
+            }
         }
     }
 }

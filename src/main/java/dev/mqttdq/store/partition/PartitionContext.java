@@ -6,13 +6,19 @@ import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.LogStore;
+import dev.mqttdq.store.index.IndexBudget;
 import java.time.InstantSource;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The identity and resources of a partition, from its opening to its close. */
+/**
+ * The identity and resources of a partition, from its opening to its close.
+ *
+ * @param requestedGroups see {@code PartitionQueue.requestGroup}; owned by the partition's thread
+ */
 record PartitionContext(
         PartitionId id,
         LogStore logs,
@@ -23,7 +29,8 @@ record PartitionContext(
         String volume,
         StoreExecutor threads,
         HeapPermits heap,
-        KeyBudget keys,
+        IndexBudget indexBudget,
+        Set<String> requestedGroups,
         int browsedMessages,
         StallWatch stalls,
         RepeatedWarning overflow) {

@@ -8,7 +8,10 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.engine.LogStore;
+import dev.mqttdq.store.index.IndexBudget;
+import dev.mqttdq.store.index.KeyIndex;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +28,7 @@ public final class PartitionQueues {
     /**
      * Lower ones make a test reach them.
      *
-     * @param indexedKeys of all partitions together
+     * @param indexedKeys of all partitions together; groups share that memory
      * @param browsedMessages in one result of {@link PartitionQueue#browse}
      */
     public record Limits(long indexedKeys, int browsedMessages) {
@@ -46,7 +49,7 @@ public final class PartitionQueues {
     private final Map<String, RepeatedWarning> overflowByBridge = new ConcurrentHashMap<>();
 
     private final HeapPermits heap;
-    private final KeyBudget keys;
+    private final IndexBudget indexBudget;
     private final int browsedMessages;
 
     /** @param clock the time base of message ages */
@@ -71,7 +74,7 @@ public final class PartitionQueues {
             Supplier<StoreExecutor> executors,
             Executor volumeLookups,
             Limits limits) {
-        keys = new KeyBudget(limits.indexedKeys());
+        indexBudget = new IndexBudget(limits.indexedKeys() * KeyIndex.KEY_BYTES);
         browsedMessages = limits.browsedMessages();
         this.executors = executors;
         this.volumeLookups = volumeLookups;
@@ -109,7 +112,8 @@ public final class PartitionQueues {
                             volume,
                             threads,
                             heap,
-                            keys,
+                            indexBudget,
+                            new HashSet<>(),
                             browsedMessages,
                             new StallWatch(nanoTime),
                             overflowWarning(id.bridge()));

@@ -122,7 +122,7 @@ final class PartitionWorker {
                 storing.start(() -> appends.writeBatch(open));
             }
             limiting.attempt(() -> context.withHeapPermit(() -> {
-                open.content().index();
+                open.content().indexes().build();
                 open.content().limits().step();
             }));
             serveReads(open.content());
@@ -138,7 +138,7 @@ final class PartitionWorker {
 
     /** Any settlement starts a round, so a full partition needs no retries. */
     private boolean isFull() {
-        return store != null && store.roomBytes() == 0;
+        return store != null && (store.roomBytes() == 0 || store.roomMessages() == 0);
     }
 
     private void open() {
@@ -248,13 +248,14 @@ final class PartitionWorker {
             while (canAppend() && storing.failure() == null && !storing.isInFlight()) {
                 storing.start(() -> appends.writeBatch(open));
             }
+            open.content().countWithdrawn();
             if (open.needsCheckpoint() && checkpointing.failure() == null) {
                 checkpointing.start(open::checkpoint);
             }
             if (storing.isInFlight() || checkpointing.isInFlight()) {
                 return false;
             }
-            open.content().releaseKeys();
+            open.content().indexes().close();
             new RetriedStep(context).attempt(open.log()::close);
         }
         appends.failAll();

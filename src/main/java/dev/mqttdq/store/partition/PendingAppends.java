@@ -60,7 +60,8 @@ final class PendingAppends {
     /** Writes the oldest messages. The previous batch must be complete. */
     CompletableFuture<Void> writeBatch(LogWriter store) {
         long maxBytes = Math.min(MAX_BATCH_BYTES, store.log().maxBatchBytes());
-        List<Append> batch = nextBatch(Math.min(maxBytes, store.roomBytes()));
+        List<Append> batch =
+                nextBatch(Math.min(maxBytes, store.roomBytes()), Math.min(MAX_BATCH_MESSAGES, store.roomMessages()));
         boolean large = batch.stream().mapToLong(Append::bound).sum() > LARGE_BATCH_BYTES;
         CompletableFuture<Void> written =
                 large ? context.callWithHeapPermit(() -> store.append(batch)) : store.append(batch);
@@ -69,12 +70,12 @@ final class PendingAppends {
                 .thenRun(() -> stored(batch, store));
     }
 
-    private List<Append> nextBatch(long maxBytes) {
+    private List<Append> nextBatch(long maxBytes, long maxMessages) {
         List<Append> batch = new ArrayList<>();
         long bytes = 0;
         for (Append append : appends) {
             bytes += append.bound();
-            if (!batch.isEmpty() && (bytes > maxBytes || batch.size() == MAX_BATCH_MESSAGES)) {
+            if (!batch.isEmpty() && (bytes > maxBytes || batch.size() == maxMessages)) {
                 break;
             }
             batch.add(append);

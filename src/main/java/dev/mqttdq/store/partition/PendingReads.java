@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReads {
 
-    private record Poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {}
+    record Poll(int maxMessages, long maxBytes, boolean ofRequestedGroups, Consumer<List<StoredMessage>> listener) {}
 
     private record Fetch(long offset, Consumer<List<StoredMessage>> listener) {}
 
@@ -24,6 +24,7 @@ final class PendingReads {
     private final Deque<Fetch> fetches = new ArrayDeque<>();
 
     private @Nullable Poll poll;
+    private @Nullable Poll groupPoll;
     private long heldFrom = Long.MAX_VALUE;
     private Predicate<StoredMessage> outdated = message -> false;
 
@@ -33,7 +34,11 @@ final class PendingReads {
 
     /** Replaces any open poll. */
     void poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        poll = new Poll(maxMessages, maxBytes, listener);
+        poll = new Poll(maxMessages, maxBytes, false, listener);
+    }
+
+    void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        groupPoll = new Poll(maxMessages, maxBytes, true, listener);
     }
 
     void fetch(long offset, Consumer<List<StoredMessage>> listener) {
@@ -57,6 +62,7 @@ final class PendingReads {
     }
 
     void withdrawAll() {
+        groupPoll = null;
         poll = null;
         fetches.clear();
     }
@@ -69,6 +75,9 @@ final class PendingReads {
             context.callListener(() -> fetch.listener().accept(message == null ? List.of() : List.of(message)));
             fetches.removeFirst();
         }
+        if (groupPoll != null) {
+            dispatch(content, groupPoll);
+        }
         if (poll != null) {
             dispatch(content, poll);
         }
@@ -77,11 +86,15 @@ final class PendingReads {
     private void dispatch(PartitionContent content, Poll request) {
         List<StoredMessage> batch = new ArrayList<>();
         try {
-            content.dispatch(request.maxMessages(), request.maxBytes(), heldFrom, outdated, batch);
+            content.dispatch(request, heldFrom, outdated, batch);
         } finally {
             // Dispatched messages must reach the listener even if a later read has failed.
             if (!batch.isEmpty()) {
-                poll = null;
+                if (request.ofRequestedGroups()) {
+                    groupPoll = null;
+                } else {
+                    poll = null;
+                }
                 context.callListener(() -> request.listener().accept(batch));
             }
         }

@@ -109,21 +109,6 @@ class MessageQueueModelTest extends EngineContract {
             }
         }
 
-        /** After a restart nobody remembers what was superseded by a message that has ended. */
-        void restart() {
-            for (long old : List.copyOf(superseded)) {
-                boolean newer = live.tailMap(old, false).values().stream()
-                        .anyMatch(message -> message.key() != null
-                                && message.key().equals(message(old).key()));
-                if (newer) {
-                    live.remove(old);
-                }
-            }
-            superseded.clear();
-            dispatched.clear();
-            rewind();
-        }
-
         void rewind() {
             List.copyOf(dispatched).forEach(this::release);
             retried.clear();
@@ -192,7 +177,7 @@ class MessageQueueModelTest extends EngineContract {
                     }
                     default -> {
                         queue.close();
-                        model.restart();
+                        model.rewind();
                         queue = open(model);
                     }
                 }

@@ -288,7 +288,7 @@ public final class KafkaLog implements PartitionLog {
     public void readTags(@Nullable Tagger next, Consumer<MessageTag> reader) {
         tagger = next;
         if (next != null) {
-            index.useTagScheme(next.scheme());
+            index.useTagScheme(StoredTags.versioned(next.scheme()));
             StoredTags.readAll(index, entries, next, reader);
         }
     }

@@ -1,5 +1,7 @@
 package dev.mqttdq.store.kafka.log;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.mqttdq.store.engine.MessageTag;
 import dev.mqttdq.store.engine.PartitionLog;
 import java.nio.ByteBuffer;
@@ -9,20 +11,29 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Key hashes and priorities in entries of their own, so that a new owner need not read the payloads. Each tag is the
- * offset (8 bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the
- * priority (1).
+ * {@link MessageTag}s in entries of their own, so that a new owner need not read the payloads. Each tag is the offset (8
+ * bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the priority (1).
+ * Version 2 adds the arrival (8), the end of the delay (8), the expiry interval or -1 (8), and the group's length (4)
+ * and UTF-8 bytes.
  */
 final class StoredTags {
-    private static final int TAG_BYTES = 38;
+    private static final int FIXED_BYTES = 66;
+    private static final long NO_EXPIRY = -1;
     private static final MessageTag.KeyHash NO_KEY = new MessageTag.KeyHash(0, 0);
 
     private StoredTags() {}
 
+    /** The version is part of the scheme, so every release rebuilds the tags of another version from the records. */
+    static String versioned(String scheme) {
+        return "2 " + scheme;
+    }
+
     static byte[] encode(List<Extent> extents, PartitionLog.Tagger tagger) {
         List<MessageTag> tags = new ArrayList<>();
         extents.forEach(extent -> tagger.read(extent.first, extent.end, tags::add));
-        ByteBuffer body = ByteBuffer.allocate(tags.size() * TAG_BYTES);
+        ByteBuffer body = ByteBuffer.allocate(tags.stream()
+                .mapToInt(tag -> FIXED_BYTES + tag.group().getBytes(UTF_8).length)
+                .sum());
         for (MessageTag tag : tags) {
             MessageTag.KeyHash key = Objects.requireNonNullElse(tag.key(), NO_KEY);
             body.putLong(tag.offset()).putInt(tag.bytes()).put((byte) (tag.key() == null ? 0 : 1));
@@ -30,6 +41,12 @@ final class StoredTags {
                     .putLong(key.low())
                     .putLong(tag.resentArrival())
                     .put((byte) tag.priority());
+            MessageTag.Times times = tag.times();
+            body.putLong(times.arrivedAtMillis())
+                    .putLong(times.dueMillis())
+                    .putLong(Objects.requireNonNullElse(times.expirySeconds(), NO_EXPIRY));
+            byte[] group = tag.group().getBytes(UTF_8);
+            body.putInt(group.length).put(group);
         }
         return body.array();
     }
@@ -63,7 +80,16 @@ final class StoredTags {
             int bytes = body.getInt();
             boolean keyed = body.get() != 0;
             MessageTag.KeyHash key = new MessageTag.KeyHash(body.getLong(), body.getLong());
-            tags.add(new MessageTag(offset, bytes, keyed ? key : null, body.getLong(), body.get()));
+            long resentArrival = body.getLong();
+            int priority = body.get();
+            long arrival = body.getLong();
+            long due = body.getLong();
+            long expiry = body.getLong();
+            byte[] group = new byte[body.getInt()];
+            body.get(group);
+            MessageTag.Times times = new MessageTag.Times(arrival, due, expiry == NO_EXPIRY ? null : expiry);
+            tags.add(new MessageTag(
+                    offset, bytes, keyed ? key : null, resentArrival, priority, new String(group, UTF_8), times));
         }
     }
 }

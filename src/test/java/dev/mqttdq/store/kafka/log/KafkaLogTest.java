@@ -92,7 +92,9 @@ class KafkaLogTest {
                                         record.size(),
                                         record.offset() % 3 == 0 ? null : new MessageTag.KeyHash(record.offset(), -1),
                                         5,
-                                        (int) (record.offset() % modulus))));
+                                        (int) (record.offset() % modulus),
+                                        "küche/" + record.offset() % modulus,
+                                        new MessageTag.Times(6, 7, record.offset() % 2 == 0 ? null : 8L))));
                     }
                 },
                 tags::add);

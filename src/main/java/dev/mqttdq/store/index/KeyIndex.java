@@ -1,4 +1,4 @@
-package dev.mqttdq.store.partition;
+package dev.mqttdq.store.index;
 
 import dev.mqttdq.store.engine.MessageTag.KeyHash;
 import dev.mqttdq.store.engine.SettledOffsets;
@@ -14,17 +14,20 @@ import org.jspecify.annotations.Nullable;
  * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is
  * kept. That is enough to rule out collisions.
  *
- * <p>Beyond the {@link KeyBudget}, new keys are not indexed. Their messages are all kept and first delivered in order.
+ * <p>Beyond the {@link IndexBudget}, new keys are not indexed. Their messages are all kept and first delivered in order.
  * They are never superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe; owned by
  * the partition's thread.
  */
-final class KeyIndex {
+public final class KeyIndex {
+
+    /** The heap that one key takes. */
+    public static final int KEY_BYTES = 112;
 
     private static final int FEW = 1_000;
 
     private final Map<KeyHash, Newest> newest = new HashMap<>();
     private final MessageDigest digest;
-    private final KeyBudget budget;
+    private final IndexBudget.Account budget;
 
     /** The last message whose key did not fit; -1 if there is none. */
     private long lastUnindexed = -1;
@@ -35,10 +38,10 @@ final class KeyIndex {
      * @param resentArrival the original arrival time of a resent dead letter; {@link Long#MAX_VALUE} for any other
      *     message
      */
-    record Newest(long offset, int bytes, long resentArrival) {}
+    public record Newest(long offset, int bytes, long resentArrival) {}
 
-    KeyIndex(KeyBudget budget) {
-        this.budget = budget;
+    public KeyIndex(IndexBudget shared) {
+        budget = shared.new Account();
         try {
             digest = MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -50,14 +53,16 @@ final class KeyIndex {
      * Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message
      * itself.
      */
-    @Nullable
-    Newest put(KeyHash hash, Newest message, SettledOffsets settled) {
+    public @Nullable Newest put(KeyHash hash, Newest message, SettledOffsets settled) {
 
         if (!newest.containsKey(hash) && !makeRoom(settled)) {
             lastUnindexed = message.offset();
             return null;
         }
         Newest before = newest.put(hash, message);
+        if (before == null) {
+            budget.acquire(KEY_BYTES);
+        }
         if (before != null && before.resentArrival() > message.resentArrival() && !settled.contains(before.offset())) {
             return newest.put(hash, before);
         }
@@ -65,27 +70,24 @@ final class KeyIndex {
     }
 
     private boolean makeRoom(SettledOffsets settled) {
-        if (budget.tryAcquire()) {
-            return true;
-        }
-        if (settledSinceCleanup > newest.size() / 4) {
+        if (!budget.hasRoom(KEY_BYTES) && settledSinceCleanup > newest.size() / 4) {
             removeSettled(settled);
         }
-        return budget.tryAcquire();
+        return budget.hasRoom(KEY_BYTES);
     }
 
     /** Whether messages may still be queued whose keys did not fit. */
-    boolean isIncomplete(SettledOffsets settled) {
+    public boolean isIncomplete(SettledOffsets settled) {
         return lastUnindexed >= settled.low();
     }
 
-    KeyHash hash(String key) {
+    public KeyHash hash(String key) {
         ByteBuffer hash = ByteBuffer.wrap(digest.digest(key.getBytes(StandardCharsets.UTF_8)));
         return new KeyHash(hash.getLong(), hash.getLong());
     }
 
     /** Removes settled messages once they make up half of the index, so that the amortized cost is constant. */
-    void forget(SettledOffsets settled, long left) {
+    public void forget(SettledOffsets settled, long left) {
         settledSinceCleanup++;
         if (newest.size() > FEW + 2 * left) {
             removeSettled(settled);
@@ -95,13 +97,13 @@ final class KeyIndex {
     private void removeSettled(SettledOffsets settled) {
         int before = newest.size();
         newest.values().removeIf(known -> settled.contains(known.offset()));
-        budget.release(before - newest.size());
+        budget.release((long) KEY_BYTES * (before - newest.size()));
         settledSinceCleanup = 0;
     }
 
     /** Returns its keys to the budget. */
-    void clear() {
-        budget.release(newest.size());
+    public void clear() {
+        budget.releaseAll();
         newest.clear();
     }
 }

@@ -1,0 +1,19 @@
+package dev.mqttdq.message;
+
+/** A message's group is the first levels of its topic. */
+public final class MessageGroups {
+
+    private MessageGroups() {}
+
+    /** Returns the first levels of a topic, at least one. A shorter topic is its own group. */
+    public static String of(String topic, int levels) {
+        int end = -1;
+        for (int level = 0; level < levels; level++) {
+            end = topic.indexOf('/', end + 1);
+            if (end < 0) {
+                return topic;
+            }
+        }
+        return topic.substring(0, end);
+    }
+}

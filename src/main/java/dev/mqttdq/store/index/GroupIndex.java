@@ -1,0 +1,301 @@
+package dev.mqttdq.store.index;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages of each group, in the order of delivery. A group is <em>ready</em> if it has a message, and none that is
+ * dispatched. Ready groups take turns. Not thread-safe; owned by the partition's thread.
+ */
+public final class GroupIndex {
+
+    /** Stands for no offset. It is past the end of every log. */
+    public static final long NONE = (1L << 48) - 1;
+
+    private static final int MESSAGE_BYTES = 24;
+    private static final int DELAY_BYTES = 140;
+    private static final int GROUP_BYTES = 160;
+
+    private final IndexBudget.Account budget;
+    private final Set<String> requested;
+
+    private final TreeMap<String, Group> byName = new TreeMap<>();
+    private final OffsetMap<Group> byOffset = new OffsetMap<>();
+    private final Map<Long, Group> dispatched = new HashMap<>();
+
+    private final Map<Long, Delay> delayed = new HashMap<>();
+    private final TreeSet<Delay> delays =
+            new TreeSet<>(Comparator.comparingLong(Delay::dueMillis).thenComparingLong(Delay::offset));
+
+    // A group that no longer qualifies for one of these is removed when it comes first.
+    private final Deque<Group> ready = new ArrayDeque<>();
+    private final Set<Group> readyAndRequested = new LinkedHashSet<>();
+    private final Set<Group> overLimit = new LinkedHashSet<>();
+
+    private long messageCount;
+    private long maxMessages = Long.MAX_VALUE;
+
+    private record Delay(long dueMillis, long offset) {}
+
+    /** @param firstOffset {@link #NONE} if all its messages are delayed */
+    public record Summary(String name, int messages, long firstOffset) {}
+
+    private static final class Group {
+        final String name;
+
+        /** May still contain removed messages. */
+        final OffsetQueue offsets = new OffsetQueue();
+
+        /** Includes dispatched messages, but not delayed ones. */
+        int messages;
+
+        int delayed;
+        int dispatched;
+        boolean inReadyQueue;
+
+        Group(String name) {
+            this.name = name;
+        }
+
+        boolean isReady() {
+            return messages > 0 && dispatched == 0;
+        }
+
+        long heapBytes() {
+            return GROUP_BYTES + 2L * name.length();
+        }
+    }
+
+    /** @param requested a live view of the groups whose own consumers have room; see {@link #requested} */
+    public GroupIndex(IndexBudget shared, Set<String> requested) {
+        budget = shared.new Account();
+        this.requested = requested;
+    }
+
+    public long messages() {
+        return messageCount;
+    }
+
+    /** An empty index always has room, so that delivery never stops for lack of memory. */
+    public boolean hasRoom() {
+        return byName.isEmpty() || budget.hasRoom(GROUP_BYTES + MESSAGE_BYTES);
+    }
+
+    /** Adds a message, whose offset must be the highest so far. It joins the end of its group when it is due. */
+    public void add(long offset, String name, long arrivedAtMillis, long dueMillis) {
+        // Gives the same order when the index is rebuilt later.
+        endDelays(arrivedAtMillis);
+        Group group = byName.get(name);
+        if (group == null) {
+            group = new Group(name);
+            byName.put(name, group);
+            budget.acquire(group.heapBytes());
+        }
+        byOffset.add(offset, group);
+        messageCount++;
+        budget.acquire(MESSAGE_BYTES);
+        if (dueMillis > arrivedAtMillis) {
+            Delay delay = new Delay(dueMillis, offset);
+            delayed.put(offset, delay);
+            delays.add(delay);
+            group.delayed++;
+            budget.acquire(DELAY_BYTES);
+        } else {
+            join(group, offset);
+        }
+    }
+
+    private void join(Group group, long offset) {
+        group.offsets.add(offset);
+        group.messages++;
+        update(group);
+    }
+
+    public void endDelays(long nowMillis) {
+        while (!delays.isEmpty() && delays.first().dueMillis() <= nowMillis) {
+            long offset = delays.first().offset();
+            Group group = Objects.requireNonNull(byOffset.get(offset));
+            removeDelay(group, offset);
+            join(group, offset);
+        }
+    }
+
+    /** When to call {@link #endDelays} next; {@link Long#MAX_VALUE} if no message is delayed. */
+    public long nextDelayEndMillis() {
+        return delays.isEmpty() ? Long.MAX_VALUE : delays.first().dueMillis();
+    }
+
+    private boolean removeDelay(Group group, long offset) {
+        Delay delay = delayed.remove(offset);
+        if (delay == null) {
+            return false;
+        }
+        delays.remove(delay);
+        group.delayed--;
+        budget.release(DELAY_BYTES);
+        return true;
+    }
+
+    /** Removes a message. If it is dispatched, its group still waits for {@link #returned}. */
+    public void remove(long offset) {
+        Group group = byOffset.remove(offset);
+        if (group == null) {
+            return;
+        }
+        messageCount--;
+        budget.release(MESSAGE_BYTES);
+        if (!removeDelay(group, offset)) {
+            group.messages--;
+            group.offsets.shrinkTo(group.messages, other -> byOffset.get(other) != null);
+        }
+        update(group);
+    }
+
+    public void dispatched(long offset) {
+        Group group = Objects.requireNonNull(byOffset.get(offset));
+        dispatched.put(offset, group);
+        group.dispatched++;
+        // It has had its turn.
+        readyAndRequested.remove(group);
+        if (group.equals(ready.peek())) {
+            ready.remove().inReadyQueue = false;
+        }
+    }
+
+    /** The reader no longer has this message. Unless it was removed, it stays the first of its group. */
+    public void returned(long offset) {
+        Group group = dispatched.remove(offset);
+        if (group != null) {
+            group.dispatched--;
+            update(group);
+        }
+    }
+
+    /** Call it after a group was added to the requested ones. */
+    public void requested(String name) {
+        Group group = byName.get(name);
+        if (group != null) {
+            update(group);
+        }
+    }
+
+    private void update(Group group) {
+        if (group.messages + group.delayed + group.dispatched == 0) {
+            discard(group);
+            return;
+        }
+        if (group.isReady() && !group.inReadyQueue) {
+            group.inReadyQueue = true;
+            ready.add(group);
+        }
+        if (group.isReady() && requested.contains(group.name)) {
+            readyAndRequested.add(group);
+        }
+        if (isOverLimit(group)) {
+            overLimit.add(group);
+        }
+    }
+
+    private void discard(Group group) {
+        byName.remove(group.name);
+        readyAndRequested.remove(group);
+        overLimit.remove(group);
+        budget.release(group.heapBytes());
+        // Only consumers of all groups empty this queue, and there may be none.
+        if (ready.size() > byName.size() + byName.size() / 4 + 16) {
+            ready.forEach(other -> other.inReadyQueue = other.isReady());
+            ready.removeIf(other -> !other.inReadyQueue);
+        }
+    }
+
+    /** The first message of the ready group whose turn it is, or {@link #NONE}. */
+    public long next() {
+        while (!ready.isEmpty() && !ready.element().isReady()) {
+            ready.remove().inReadyQueue = false;
+        }
+        return ready.isEmpty() ? NONE : first(ready.element(), true);
+    }
+
+    /** Like {@link #next}, among the requested groups. */
+    public long nextRequested() {
+        Group group = firstMatching(readyAndRequested, one -> one.isReady() && requested.contains(one.name));
+        return group == null ? NONE : first(group, true);
+    }
+
+    public void limitTo(long messages) {
+        if (messages != maxMessages) {
+            maxMessages = messages;
+            byName.values().stream().filter(this::isOverLimit).forEach(overLimit::add);
+        }
+    }
+
+    /** The oldest undispatched message of a group that exceeds the limit, or {@link #NONE}. */
+    public long nextExcess() {
+        Group group = firstMatching(overLimit, this::isOverLimit);
+        return group == null ? NONE : first(group, false);
+    }
+
+    /** A message in flight never pushes out the newest one. */
+    private boolean isOverLimit(Group group) {
+        return group.messages > maxMessages && group.messages - group.dispatched > 1;
+    }
+
+    /** Removes the groups before it. */
+    private static @Nullable Group firstMatching(Set<Group> groups, Predicate<Group> test) {
+        for (Iterator<Group> candidates = groups.iterator(); candidates.hasNext(); ) {
+            Group group = candidates.next();
+            if (test.test(group)) {
+                return group;
+            }
+            candidates.remove();
+        }
+        return null;
+    }
+
+    private long first(Group group, boolean evenIfDispatched) {
+        int index = 0;
+        while (index < group.offsets.size()) {
+            long offset = group.offsets.get(index);
+            if (byOffset.get(offset) == null) {
+                group.offsets.remove(index);
+            } else if (evenIfDispatched || !dispatched.containsKey(offset)) {
+                return offset;
+            } else {
+                index++;
+            }
+        }
+        return NONE;
+    }
+
+    /** The groups whose name contains a text, in the order of their names, from one name on. */
+    public List<Summary> list(String from, String containing, int limit) {
+        List<Summary> found = new ArrayList<>();
+        for (Group group : byName.tailMap(from).values()) {
+            if (found.size() == limit) {
+                break;
+            }
+            if (group.name.contains(containing)) {
+                found.add(new Summary(group.name, group.messages + group.delayed, first(group, true)));
+            }
+        }
+        return found;
+    }
+
+    /** Returns its memory to the budget. It must not be used afterwards. */
+    public void close() {
+        budget.releaseAll();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.mqttdq.store.index;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The heap that the key and group indexes of a process share. A small index may overdraw it, so that one large index
+ * does not stop all others. Thread-safe.
+ */
+public final class IndexBudget {
+
+    /** Each partition's reserve is this fraction of the budget. */
+    private static final int RESERVE_DIVISOR = 512;
+
+    /** Bounds the overdraft. */
+    private static final int FULL_RESERVES = 128;
+
+    private final AtomicLong freeBytes;
+    private final long reserveBytes;
+
+    public IndexBudget(long bytes) {
+        freeBytes = new AtomicLong(bytes);
+        reserveBytes = bytes / RESERVE_DIVISOR;
+    }
+
+    /** The part of one index. Not thread-safe. */
+    final class Account {
+
+        private long usedBytes;
+
+        /** Indexes that grow at the same moment can exceed the budget by one entry each. */
+        boolean hasRoom(long bytes) {
+            long overdraft = usedBytes + bytes <= reserveBytes ? FULL_RESERVES * reserveBytes : 0;
+            return bytes <= freeBytes.get() + overdraft;
+        }
+
+        void acquire(long bytes) {
+            usedBytes += bytes;
+            freeBytes.addAndGet(-bytes);
+        }
+
+        void release(long bytes) {
+            acquire(-bytes);
+        }
+
+        void releaseAll() {
+            release(usedBytes);
+        }
+    }
+}

@@ -1,0 +1,279 @@
+package dev.mqttdq.store.partition;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.QueueFixture;
+import dev.mqttdq.store.QueueLimits;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Groups, expiry, superseded values and waiting at a limit, on every engine. */
+class QueueIndexesTest extends EngineContract {
+
+    private static final long ANY = Long.MAX_VALUE;
+    private static final PartitionSettings PLAIN = settings(QueueLimits.NONE);
+    private static final PartitionSettings GROUPED = PLAIN.groupedBy(1);
+    private static final PartitionSettings LAST_VALUE = PartitionSettings.ofQueue(true, false, QueueLimits.NONE);
+
+    private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
+    private final InstantSource clock = () -> Instant.ofEpochMilli(now.get());
+
+    private static PartitionSettings settings(QueueLimits limits) {
+        return PartitionSettings.ofQueue(false, false, limits).droppingExpired();
+    }
+
+    /** The first letter is the group. */
+    private BridgeMessage message(String text, MessageProperties properties) {
+        return new BridgeMessage(
+                text.charAt(0) + "/cmd", text.getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, now.get(), properties);
+    }
+
+    private BridgeMessage expiring(String text, long seconds) {
+        return message(text, MessageProperties.NONE.withMessageExpiry(seconds));
+    }
+
+    private void append(QueueFixture queue, String... texts) {
+        Stream.of(texts)
+                .map(text -> queue.appendAsync(message(text, MessageProperties.NONE)))
+                .toList()
+                .forEach(QueueFixture::await);
+    }
+
+    private static List<String> texts(List<StoredMessage> messages) {
+        return messages.stream().map(QueueFixture::text).toList();
+    }
+
+    private static List<String> consume(QueueFixture queue, int count) {
+        List<String> consumed = new ArrayList<>();
+        while (consumed.size() < count) {
+            List<StoredMessage> next = queue.poll(1);
+            consumed.addAll(texts(next));
+            queue.publish(next);
+        }
+        return consumed;
+    }
+
+    private PartitionQueues withIndexedKeys(int keys) {
+        return new PartitionQueues(
+                logs,
+                clock,
+                System::nanoTime,
+                StoreThreads::new,
+                Runnable::run,
+                new PartitionQueues.Limits(keys, Integer.MAX_VALUE));
+    }
+
+    @Test
+    void oneMessageOfAGroupIsDispatchedAndStaysFirst() {
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            append(queue, "a1", "a2", "b1", "b2", "b3");
+            assertThat(texts(queue.poll(10))).containsExactly("a1", "b1");
+            queue.queue.retry(0);
+            assertThat(texts(queue.poll(10))).containsExactly("a1");
+            queue.queue.settle(2, Settlement.PUBLISHED);
+            assertThat(texts(queue.poll(10))).containsExactly("b2");
+        }
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            assertThat(consume(queue, 4)).containsExactly("a1", "b2", "a2", "b3");
+        }
+    }
+
+    @Test
+    void aGroupPollServesOnlyTheRequestedGroups() {
+        try (QueueFixture queue = openQueue(PLAIN, clock)) {
+            append(queue, "a1", "b1", "b2", "c1");
+            queue.queue.reconfigure(GROUPED);
+            queue.queue.requestGroup("a", true);
+            queue.queue.requestGroup("b", true);
+            queue.queue.requestGroup("a", false);
+            CompletableFuture<List<StoredMessage>> batch = new CompletableFuture<>();
+            queue.queue.pollGroups(10, ANY, batch::complete);
+
+            assertThat(texts(QueueFixture.await(batch))).containsExactly("b1");
+            assertThat(QueueFixture.await(queue.queue.groups("b", "", 1)))
+                    .containsExactly(new GroupBacklog("b", 2, now.get()));
+            queue.queue.reconfigure(PLAIN);
+            assertThat(texts(queue.takeAll())).containsExactly("a1", "b2", "c1");
+        }
+    }
+
+    @Test
+    void aGroupAtItsLimitLosesOnlyItsOwnOldestWaitingMessages() {
+        try (QueueFixture queue =
+                openQueue(settings(new QueueLimits(ANY, ANY, ANY, null, 2)).groupedBy(1), clock)) {
+            append(queue, "a1", "b1");
+            List<StoredMessage> inflight = queue.poll(1);
+            append(queue, "a2", "a3", "a4");
+
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(3);
+            assertThat(queue.counters.drop(DropReason.GROUP_LIMIT)).isEqualTo(2);
+            queue.publish(inflight);
+            assertThat(consume(queue, 2)).containsExactly("b1", "a4");
+        }
+    }
+
+    @Test
+    void theQueueLimitFindsMessagesBeforeADispatchedOne() {
+        try (QueueFixture queue =
+                openQueue(settings(new QueueLimits(3, ANY, ANY)).groupedBy(1), clock)) {
+            append(queue, "a1", "a2", "b1");
+            queue.take(2);
+            append(queue, "c1");
+            queue.settledSnapshot();
+
+            assertThat(texts(QueueFixture.await(queue.queue.browse(0, 9, ANY)))).containsExactly("a1", "b1", "c1");
+        }
+    }
+
+    @Test
+    void aDelayedMessageJoinsItsGroupWhenItIsDueEvenAfterARestart() {
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            queue.append(message(
+                    "a-delayed",
+                    MessageProperties.NONE.withUserProperties(List.of(new UserProperty(BridgeMessage.DELAY, "10")))));
+            append(queue, "a1", "a2");
+            assertThat(consume(queue, 1)).containsExactly("a1");
+            now.addAndGet(11_000);
+            append(queue, "a3");
+        }
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            assertThat(consume(queue, 3)).containsExactly("a2", "a-delayed", "a3");
+        }
+    }
+
+    @Test
+    void aFullGroupIndexLosesAndReordersNothing() {
+        List<String> all = IntStream.range(0, 60)
+                .mapToObj(i -> "abc".charAt(i % 3) + "%02d".formatted(i))
+                .toList();
+        try (QueueFixture queue = QueueFixture.open(directory, GROUPED, withIndexedKeys(5))) {
+            append(queue, all.toArray(String[]::new));
+            assertThat(queue.settledSnapshot().problem()).contains("group index is full", "newest 57 messages");
+
+            List<String> consumed = consume(queue, 60);
+
+            assertThat(consumed).containsExactlyInAnyOrderElementsOf(all);
+            for (String group : List.of("a", "b", "c")) {
+                assertThat(consumed.stream().filter(text -> text.startsWith(group)))
+                        .isSorted();
+            }
+            assertThat(queue.settledSnapshot().problem()).isNull();
+        }
+    }
+
+    @Test
+    void aSmallQueueReplacesValuesBesideOneThatHasUsedUpTheBudget() {
+        PartitionQueues queues = withIndexedKeys(1_024);
+        try (QueueFixture large = QueueFixture.open(directory.resolve("large"), LAST_VALUE, queues);
+                QueueFixture small = QueueFixture.open(directory.resolve("small"), LAST_VALUE, queues)) {
+            IntStream.range(0, 1_100)
+                    .mapToObj(key -> large.appendAsync(QueueFixture.message("x"), "k" + key))
+                    .toList()
+                    .forEach(QueueFixture::await);
+            small.appendKeyed("k", "old");
+            small.appendKeyed("k", "new");
+
+            assertThat(large.queue.snapshot().problem()).contains("key index is full");
+            assertThat(texts(small.takeAll())).containsExactly("new");
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LAST_VALUE_QUEUE", "LATEST_OF_BRIDGE"})
+    void aDispatchedValueLeavesTheLogWithTheNewestOne(PartitionSettings.Use use) {
+        PartitionSettings keyed = new PartitionSettings(1 << 20, ANY, false, use, QueueLimits.NONE);
+        QueueCounters counters;
+        try (QueueFixture queue = openQueue(keyed)) {
+            counters = queue.counters;
+            queue.appendKeyed("k", "abandoned");
+            queue.take(1);
+            queue.appendKeyed("k", "acknowledged later");
+            List<StoredMessage> later = queue.take(1);
+            queue.appendKeyed("k", "replaced");
+            queue.appendKeyed("k", "newest");
+            queue.publish(queue.take(1));
+            queue.publish(later);
+        }
+        assertThat(counters.publish()).isEqualTo(2);
+        assertThat(counters.drop(DropReason.REPLACED)).isEqualTo(2);
+        try (QueueFixture queue = openQueue(keyed)) {
+            assertThat(queue.queue.snapshot().messages()).isZero();
+        }
+    }
+
+    @Test
+    void expiredMessagesGoBeforeValidOnesAtALimit() {
+        try (QueueFixture queue = openQueue(settings(new QueueLimits(20, ANY, ANY)), clock)) {
+            append(queue, "command");
+            for (int i = 0; i < 30; i++) {
+                queue.append(expiring("poll", 1));
+                now.addAndGet(100);
+            }
+            now.addAndGet(1_000);
+
+            assertThat(texts(queue.takeAll())).containsExactly("command");
+            assertThat(queue.counters.drop(DropReason.EXPIRED)).isEqualTo(30);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void messagesExpireWithoutAReaderAfterARestart(int groupLevels) {
+        try (QueueFixture queue = openQueue(PLAIN.groupedBy(groupLevels), clock)) {
+            IntStream.range(0, 600)
+                    .mapToObj(i -> queue.appendAsync(expiring("a" + i, 1 + i % 3)))
+                    .toList()
+                    .forEach(QueueFixture::await);
+        }
+        try (QueueFixture queue = openQueue(PLAIN.groupedBy(groupLevels), clock)) {
+            queue.take(1);
+            now.addAndGet(2_000);
+            assertThat(queue.settledSnapshot().messages())
+                    .as("the dispatched one stays")
+                    .isEqualTo(201);
+
+            queue.queue.release(0);
+            now.addAndGet(1_000);
+            assertThat(queue.settledSnapshot().messages()).isZero();
+        }
+    }
+
+    @Test
+    void appendsWaitAtTheMessageLimit() {
+        try (QueueFixture queue =
+                openQueue(settings(new QueueLimits(2, ANY, ANY)).waitingWhenFull(true), clock)) {
+            append(queue, "1");
+            List<CompletableFuture<Void>> more = Stream.of("2", "3", "4")
+                    .map(text -> queue.appendAsync(QueueFixture.message(text)))
+                    .toList();
+            QueueFixture.await(more.get(0));
+
+            assertThat(queue.settledSnapshot().problem()).isEqualTo(PartitionSettings.FULL);
+            assertThat(more.get(1)).isNotDone();
+            assertThat(QueueFixture.await(queue.queue.settleQueued(List.of(0L), Settlement.PUBLISHED)))
+                    .isOne();
+            assertThat(consume(queue, 3)).containsExactly("2", "3", "4");
+        }
+    }
+}
