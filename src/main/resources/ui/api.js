@@ -98,6 +98,7 @@ export async function queues() {
   return all;
 }
 export const consumers = name => call('GET', `${QUEUES}queue/${at(name)}/consumers`);
+export const messageGroups = (name, query) => call('GET', `${QUEUES}queue/${at(name)}/groups?${new URLSearchParams(query)}`);
 export const createQueue = queue => call('POST', `${QUEUES}queues`, json(queue));
 export const changeQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}`, json(queue));
 export const renameQueue = (name, to) => call('POST', `${QUEUES}queue/${at(name)}/rename?to=${at(to)}`);

@@ -74,7 +74,7 @@ function App() {
   const polledQueues = useLive(api.queues, found => queueHistory.add(now(), found), page === 'queues' ? PERIOD : SELDOM);
   const queues = {...polledQueues, data: polledQueues.data && polledQueues.data.map(queue => ({
     ...queue,
-    inaccessible: active && queue.stats.subscribers === 0 && !allowedConsumer(active.queues?.listener ?? {}, queue),
+    inaccessible: active && !queue.group_levels && queue.stats.subscribers === 0 && !allowedConsumer(active.queues?.listener ?? {}, queue),
   }))};
   const [bridgeView, setBridgeView] = useState(VIEW);
   const [queueView, setQueueView] = useState(VIEW);

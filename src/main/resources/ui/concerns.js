@@ -53,13 +53,14 @@ export function usedOf({limits, stats}) {
 export function ofQueue(queue) {
   const {name, stats} = queue;
   const used = Math.floor(usedOf(queue));
-  const alone = stats.subscribers === 0 && stats.messages > 0;
-  const common = {names: [name], place: addressOf.queue, waiting: stats.messages};
-  return stats.problem ? {...common, tone: queue.paused ? 'partial' : 'error', what: stats.problem, todo: sourceAdvice(queue)}
+  const alone = stats.subscribers === 0 && stats.messages > 0 && !queue.group_levels;
+  const serious = stats.findings?.some(({kind, severity}) => severity === 'critical' || kind.startsWith('dropping')) ?? true;
+  const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
+  return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem, todo: sourceAdvice(queue)}
     : used >= NEARLY ? {...common, tone: 'error',
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
-      todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before the oldest messages are dropped`}
+      todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before ${queue.when_full === 'wait' ? 'publishers wait' : 'the oldest messages are dropped'}`}
     : queue.inaccessible ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: true,
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}

@@ -4,6 +4,7 @@ import {STATES, addressOf, ofQueue, usedOf} from './concerns.js';
 import {ConsumerGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
 import {flow, List, SortBy} from './list.js';
+import {MessageGroups} from './messagegroups.js';
 import {Messages} from './messages.js';
 import {Confirm, Fill, NameDialog, StatusGlyph} from './parts.js';
 import {Plots} from './plot.js';
@@ -58,7 +59,8 @@ export function QueuePages({name, active, live: {data: queues, error, refresh}, 
                   change(() => api.deleteQueue(asked.name), `${asked.name} was deleted.`);
                   location.hash = '#/queues';
                 }}>
-      <p>This deletes <b>${some(asked?.stats.messages ?? 0, 'message')}</b>. Subscriptions stay pending until a queue of this name exists again.</p>
+      <p>This deletes <b>${some(asked?.stats.messages ?? 0, 'message')}</b>${asked?.stats.dead_letters > 0 && html`${' and '}
+        <b>${some(asked.stats.dead_letters, 'dead letter')}</b>`}. Subscriptions stay pending until a queue of this name exists again.</p>
     <//>`;
 }
 
@@ -129,14 +131,17 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
           <code>$queue/${name}</code>
         </p>
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
+        ${queue.stats.findings?.filter(({kind, message}) => kind !== 'no_consumers' && !queue.stats.problem?.includes(message))
+          .map(({message}) => html`<p key=${message} class="muted">${message}</p>`)}
         ${(queue.warnings ?? []).map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
       </section>
-      ${active && queue.stats.subscribers === 0 && html`
+      ${active && queue.stats.subscribers === 0 && !queue.group_levels && html`
         <${ConsumerGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} />`}
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.queue} />
       <${Figures} queue=${queue} />
+      ${queue.group_levels > 0 && html`<${MessageGroups} key=${`${name}-groups`} queue=${name} />`}
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
-                   dead=${null} act=${act} />
+                   dead=${queue.stats.dead_letters ?? null} act=${act} />
       <${Consumers} key=${`${name}-consumers`} queue=${queue} />
       <${Settings} queue=${queue} />`}`;
 }
@@ -154,7 +159,7 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Rejected', count(stats.rejected)],
     ['Replaced', count(stats.replaced)],
     ['Expired', count(stats.expired)],
-    ['Dropped', count(stats.dropped), stats.dropped > 0],
+    ['Dropped', count(stats.dropped), stats.dropped > 0, stats.dead_letters > 0 && `${some(stats.dead_letters, 'dead letter')} kept`],
   ];
   return html`
     <dl class="card figures">
@@ -192,14 +197,18 @@ function Settings({queue}) {
     ['is_lastvalue', queue.is_lastvalue],
     ...(queue.is_lastvalue ? [['key_expression', queue.key_expression]] : []),
     ['priority_expression', queue.priority_expression ?? 'none'],
+    ['group_levels', queue.group_levels ?? 0],
     ['data_retention_period', duration(queue.data_retention_period)],
     ['dispatch_strategy', queue.dispatch_strategy],
     ['topic_form', queue.topic_form],
     ['limits.max_message_count', queue.limits.max_message_count],
     ['limits.max_message_bytes', queue.limits.max_message_bytes],
+    ['limits.max_group_message_count', queue.limits.max_group_message_count ?? 'infinity'],
+    ['when_full', queue.when_full ?? 'drop_oldest'],
     ['consumer_max_inflight', queue.consumer_max_inflight],
     ['redispatch_interval', duration(queue.redispatch_interval)],
     ['ack_timeout', queue.ack_timeout ? duration(queue.ack_timeout) : 'none'],
+    ['unsubscribe_grace', queue.unsubscribe_grace ? duration(queue.unsubscribe_grace) : 'none'],
     ['max_deliveries', queue.max_deliveries],
     ['dead_letter_queue', queue.dead_letter_queue ?? 'none'],
     ['dead_letter_limits', queue.dead_letter_limits],

@@ -33,7 +33,6 @@ import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
-import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
@@ -173,9 +172,8 @@ final class Bridge implements Running {
                         context.network().random())
                 : null;
         List<PartitionQueue> receiving = partitions.present();
-        ingress.observeFull(() -> receiving.stream()
-                .anyMatch(partition ->
-                        PartitionSettings.FULL.equals(partition.snapshot().problem())));
+        ingress.observeFull(() ->
+                receiving.stream().anyMatch(partition -> partition.snapshot().waitsAtLimit()));
         reconfigureIngress(settings);
     }
 

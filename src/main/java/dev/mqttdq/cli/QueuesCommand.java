@@ -7,9 +7,10 @@ import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.response.QueuePage;
-import dev.mqttdq.response.QueueStats;
 import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.response.queue.QueuePage;
+import dev.mqttdq.response.queue.QueueStats;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -69,7 +70,7 @@ final class QueuesCommand {
 
     static void table(JsonNode queues, Terminal terminal) {
         terminal.table(
-                List.of("QUEUE", "BACKLOG", "CONSUMERS", "ACKED", "DROPPED", "OLDEST", "PROBLEM"),
+                List.of("QUEUE", "BACKLOG", "CONSUMERS", "ACKED", "DROPPED", "OLDEST", "DEAD", "PROBLEM"),
                 queues.valueStream().map(queue -> {
                     QueueStats stats = stats(queue);
                     return Formats.cells(
@@ -79,6 +80,7 @@ final class QueuesCommand {
                             stats.acked(),
                             stats.dropped(),
                             Formats.age(stats.oldestAgeMs()),
+                            stats.deadLetters(),
                             stats.problem());
                 }));
     }
@@ -111,6 +113,49 @@ final class QueuesCommand {
                     : Stream.of(
                             List.of(prefix + field.getKey(), value.isString() ? value.asString() : Json.line(value)));
         });
+    }
+
+    @Command(name = "groups", description = "List the message groups that have a backlog.")
+    void groups(
+            @Parameters(paramLabel = "NAME", description = NAME) String name,
+            @Option(
+                            names = "--search",
+                            paramLabel = "TEXT",
+                            defaultValue = "",
+                            description = "Only groups that contain this text.")
+                    String search,
+            @Option(
+                            names = "--limit",
+                            paramLabel = "N",
+                            defaultValue = "100",
+                            description = "Groups per page (default: 100).")
+                    int limit,
+            @Option(names = "--cursor", paramLabel = "CURSOR", description = "Continue an earlier listing.") @Nullable
+                    String cursor,
+            @Mixin Options options) {
+        String path = ServiceClient.API + "/queue/" + ServiceClient.encode(name) + "/groups?limit=" + limit + "&search="
+                + ServiceClient.encode(search);
+        JsonNode response = options.address
+                .client(terminal)
+                .get(cursor == null ? path : path + "&cursor=" + ServiceClient.encode(cursor));
+        if (options.json) {
+            terminal.out().println(Json.pretty(response));
+            return;
+        }
+        QueueGroups page = Responses.read(response, QueueGroups.class);
+        terminal.table(
+                List.of("GROUP", "BACKLOG", "OLDEST", "CONSUMERS"),
+                page.data().stream()
+                        .map(group -> Formats.cells(
+                                Printable.of(group.group()),
+                                group.messages(),
+                                Formats.age(group.oldestAgeMs()),
+                                group.consumers())));
+        if (page.meta().hasnext()) {
+            terminal.err()
+                    .println("More groups follow. Continue with --cursor="
+                            + page.meta().cursor());
+        }
     }
 
     @Command(name = "create", description = "Create a queue.")

@@ -7,8 +7,11 @@ import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,6 +121,37 @@ final class Access {
     /** Whether the client may subscribe to this filter: the full topic of the SUBSCRIBE, or a plain filter. */
     boolean allows(ClientName client, String filter) {
         return allows(client, false, filter);
+    }
+
+    /** What a subscription may read, whatever the settings of its queue are or become. */
+    Set<QueueTopic.Scope> scopes(ClientName client, QueueTopic topic) {
+        Set<QueueTopic.Scope> scopes = EnumSet.allOf(QueueTopic.Scope.class);
+        if (!allows(client, topic.aclTopic())) {
+            scopes.remove(QueueTopic.Scope.UNGROUPED);
+        }
+        if (topic.filter() != null && allows(client, topic.aclGroups())) {
+            return scopes;
+        }
+        if (topic.filter() != null) {
+            scopes.remove(QueueTopic.Scope.ONE_GROUP);
+        }
+        if (!scopes.contains(QueueTopic.Scope.UNGROUPED)) {
+            return Set.of();
+        }
+        if (deniesSomeGroup(client, topic)) {
+            scopes.remove(QueueTopic.Scope.ALL_GROUPS);
+        }
+        return scopes;
+    }
+
+    /** Whether a rule denies some groups before another allows the whole queue. */
+    private boolean deniesSomeGroup(ClientName client, QueueTopic topic) {
+        FilterLevels queue = new FilterLevels(topic.aclTopic());
+        FilterLevels groups = new FilterLevels(topic.aclGroups());
+        return !client.isInstance()
+                && rules.stream()
+                        .takeWhile(entry -> !entry.concerns(client, false, queue))
+                        .anyMatch(entry -> !entry.rule.allow() && entry.concerns(client, false, groups));
     }
 
     /** Whether the client may publish to this topic. */

@@ -106,6 +106,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         }
     }
 
+    DeliveryWindow window() {
+        return window;
+    }
+
     ClientPublishes publishes() {
         return publishes;
     }
@@ -276,7 +280,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     /** Closes the connection if the client is no longer authorized after a change of users or rules. */
     void checkAccess() {
         Access access = context.access().get();
-        if (!over && !(access.stillAdmits(name, hash) && subscriptions.areAllowed(access))) {
+        if (!over && !(access.stillAdmits(name, hash) && subscriptions.authorize(access))) {
             disconnect(Disconnect.NOT_AUTHORIZED);
         }
     }

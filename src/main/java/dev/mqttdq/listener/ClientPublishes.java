@@ -5,6 +5,7 @@ import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.PublishRefusal;
+import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.listener.transport.PublishHeader;
@@ -59,6 +60,7 @@ final class ClientPublishes implements PacketFramer.Gate {
     private final Session session;
     private final PacketFramer framer;
     private final ListenerContext context;
+    private final ReadAhead readAhead;
     private final boolean mqtt5;
     private final Duration pingInterval;
     private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>(1);
@@ -91,6 +93,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         this.session = session;
         this.framer = framer;
         this.context = context;
+        readAhead = new ReadAhead(framer, client.window(), context.budget(), context.loop());
         mqtt5 = request.mqtt5();
         Duration third = Duration.ofSeconds(request.keepAlive(context.limits())).dividedBy(3);
         Duration longest = context.limits().stalled();
@@ -103,6 +106,11 @@ final class ClientPublishes implements PacketFramer.Gate {
     }
 
     @Override
+    public boolean readsAhead() {
+        return readAhead.isAllowed();
+    }
+
+    @Override
     public boolean reserve(PublishHeader publish, int bytes) {
         if (reserved == null && unacknowledged.size() < MAX_UNACKNOWLEDGED) {
             List<Destination> route = session.publishes().routeToCharge(publish.topic());
@@ -111,6 +119,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
         if (reserved == null || !reserved.acquire(bytes)) {
             wasPaused = true;
+            readAhead.paused(session.publishes().destinations(publish.topic()));
             session.stalls().waitsFor(publish.topic());
             answerUnreadPings();
             stopWatchingTransfer();
@@ -187,6 +196,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         PublishBudget.Reservation memory = Objects.requireNonNull(reserved);
         reserved = null;
         wasPaused = false;
+        readAhead.progressed();
         stopWatchingTransfer();
         String topic = publish.topic();
         boolean needsAck = publish.qos() != Qos.AT_MOST_ONCE;
@@ -312,6 +322,7 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     private void stopReading() {
         cancel(pingTimer);
+        readAhead.stop();
         stopWatchingTransfer();
         if (reserved != null) {
             reserved.release();

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueTopic;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +70,15 @@ final class ClientSubscriptions {
         static final Rejection TOO_MANY =
                 new Rejection(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
 
+        static Rejection noGroup(MessageQueueSettings queue) {
+            return new Rejection(
+                    SubAck.TOPIC_FILTER_INVALID,
+                    "the filter must name one group in its first " + queue.groupLevels()
+                            + " levels, and cover all that "
+                            + queue.topicFilter().value() + " accepts for it",
+                    "Subscribe to the queue's filter with the group in place of its first levels");
+        }
+
         static Rejection notCreated(Throwable failure) {
             String reason = "cannot create the queue: " + failure.getMessage();
             if (failure instanceof QueueRefusedException refusal
@@ -102,7 +113,7 @@ final class ClientSubscriptions {
                             asked.option().isRetainAsPublished(),
                             asked.option().isNoLocal()));
             requests.add(new Request(
-                    topic, rejection == null ? createIfMissing(topic) : CompletableFuture.completedFuture(rejection)));
+                    topic, rejection == null ? resolveQueue(topic) : CompletableFuture.completedFuture(rejection)));
         }
         decided = CompletableFuture.allOf(
                 Stream.concat(Stream.of(decided), requests.stream().map(Request::outcome))
@@ -151,7 +162,8 @@ final class ClientSubscriptions {
         if (topic.isEmpty()) {
             return asked.matches("(?s)\\$(queue|q|share)/.*") ? Rejection.INVALID : Rejection.NO_QUEUE;
         }
-        if (!context.access().get().allows(client, topic.get().ruled())) {
+        Set<QueueTopic.Scope> scopes = context.access().get().scopes(client, topic.get());
+        if (isDenied(topic.get(), scopes)) {
             return Rejection.NOT_ALLOWED;
         }
         QueueSubscription known = subscriptions.get(asked);
@@ -159,15 +171,23 @@ final class ClientSubscriptions {
             // The subscription stays attached to its queue (3.8.4).
             known.change(options);
         } else if (subscriptions.size() < context.limits().subscriptions()) {
-            subscriptions.put(asked, new QueueSubscription(window, topic.get(), options));
+            subscriptions.put(asked, new QueueSubscription(window, topic.get(), options, scopes));
         } else {
             return Rejection.TOO_MANY;
         }
         return null;
     }
 
-    private CompletableFuture<@Nullable Rejection> createIfMissing(String asked) {
+    /** Checks the filter against an existing queue, or auto-creates a missing one. */
+    private CompletableFuture<@Nullable Rejection> resolveQueue(String asked) {
         QueueTopic topic = Objects.requireNonNull(subscriptions.get(asked)).topic();
+        Optional<MessageQueueSettings> mismatched = context.subscriptions()
+                .settingsOf(topic.name())
+                .filter(queue -> queue.hasGroups() && topic.targetIn(queue).isEmpty());
+        // A peer has granted the subscription already, and would only retry.
+        if (mismatched.isPresent() && !client.isInstance()) {
+            return CompletableFuture.completedFuture(Rejection.noGroup(mismatched.get()));
+        }
         if (!mayCreate(topic)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -184,7 +204,7 @@ final class ClientSubscriptions {
 
     private boolean isLockedOut(String asked) {
         return QueueTopic.parse(asked)
-                .filter(topic -> context.access().get().locksOut(client, false, topic.ruled()))
+                .filter(topic -> context.access().get().locksOut(client, false, topic.aclTopic()))
                 .isPresent();
     }
 
@@ -207,11 +227,34 @@ final class ClientSubscriptions {
         return all;
     }
 
-    /** Whether all subscriptions are still allowed. */
-    boolean areAllowed(Access access) {
-        return subscriptions.values().stream()
-                .allMatch(subscription ->
-                        access.allows(client, subscription.topic().ruled()));
+    /** Applies changed rules. Returns false if they deny a subscription. */
+    boolean authorize(Access access) {
+        for (QueueSubscription subscription : subscriptions.values()) {
+            Set<QueueTopic.Scope> scopes = access.scopes(client, subscription.topic());
+            if (isDenied(subscription.topic(), scopes)) {
+                return false;
+            }
+            subscription.allow(scopes);
+        }
+        return true;
+    }
+
+    /** If this instance does not know the queue, its dispatcher still enforces the scopes. */
+    private boolean isDenied(QueueTopic topic, Set<QueueTopic.Scope> scopes) {
+        if (scopes.isEmpty()) {
+            return true;
+        }
+        MessageQueueSettings queue =
+                context.subscriptions().settingsOf(topic.name()).orElse(null);
+        if (queue == null) {
+            return false;
+        }
+        if (!queue.hasGroups()) {
+            return !scopes.contains(QueueTopic.Scope.UNGROUPED);
+        }
+        return topic.targetIn(queue)
+                .filter(target -> !scopes.contains(target.scope()))
+                .isPresent();
     }
 
     /** Removes the subscriptions with these topics, and returns the UNSUBACK. */
@@ -221,7 +264,7 @@ final class ClientSubscriptions {
         for (String topic : topics) {
             QueueSubscription subscription = subscriptions.remove(topic);
             if (subscription != null) {
-                subscription.end();
+                subscription.unsubscribe();
             }
             UnsubAck code = subscription == null ? UnsubAck.NO_SUBSCRIPTION_EXISTED : UnsubAck.SUCCESS;
             unsuback.addReasonCode(code.byteValue());
@@ -230,6 +273,9 @@ final class ClientSubscriptions {
     }
 
     void endAll() {
+        window.awaitingAcknowledgements().stream()
+                .filter(subscription -> !subscriptions.containsValue(subscription))
+                .forEach(QueueSubscription::end);
         subscriptions.values().forEach(QueueSubscription::end);
         subscriptions.clear();
     }

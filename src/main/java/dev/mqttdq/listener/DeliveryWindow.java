@@ -1,6 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * called only there. The messages of one queue arrive in order.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
-final class DeliveryWindow {
+final class DeliveryWindow implements ReadAhead.Deliveries {
 
     /** The number of available packet identifiers (MQTT 5.0 section 2.2.1). */
     static final int LARGEST = 65_535;
@@ -39,7 +40,8 @@ final class DeliveryWindow {
 
     private final PacketIds packetIds;
 
-    private record InFlight(@Nullable String messageId, Consumer<Boolean> answer) {}
+    private record InFlight(
+            QueueSubscription subscription, @Nullable String messageId, Consumer<Boolean> answer) {}
 
     /** The messages in flight by packet ID; guarded by this. */
     private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
@@ -55,6 +57,9 @@ final class DeliveryWindow {
 
     /** The number of messages not yet written to the socket; guarded by this. */
     private int unwritten;
+
+    /** Guarded by this; changed only on the connection's event loop. */
+    private @Nullable List<String> onlyQueues;
 
     DeliveryWindow(Channel channel, ConnectRequest request, Session session, ListenerContext context) {
         this.channel = channel;
@@ -92,7 +97,9 @@ final class DeliveryWindow {
         synchronized (this) {
             // MQTT 5.0 section 4.4: a resumed session gets the message again with its packet ID, and with DUP.
             earlierId = resumable.get(messageId);
-            if (closed || inflight.size() >= window) {
+            boolean withheld = onlyQueues != null
+                    && !onlyQueues.contains(subscription.topic().name());
+            if (closed || withheld || inflight.size() >= window) {
                 packetId = 0;
             } else if (earlierId != null && !inflight.containsKey(earlierId)) {
                 packetId = earlierId;
@@ -110,7 +117,7 @@ final class DeliveryWindow {
             unwritten++;
             packetIds.sent(packetId);
             resumable.remove(messageId);
-            inflight.put(packetId, new InFlight(messageId, delivery.answer()));
+            inflight.put(packetId, new InFlight(subscription, messageId, delivery.answer()));
         }
         ChannelFuture written = channel.writeAndFlush(
                 QueueSubscription.packet(publish, packetId, options, Objects.equals(earlierId, packetId)));
@@ -167,6 +174,26 @@ final class DeliveryWindow {
             waiting.clear();
         }
         woken.forEach(Runnable::run);
+    }
+
+    /** The subscriptions with messages in flight, including those that the client has unsubscribed. */
+    synchronized List<QueueSubscription> awaitingAcknowledgements() {
+        return inflight.values().stream().map(InFlight::subscription).distinct().toList();
+    }
+
+    @Override
+    public synchronized boolean hasInflight() {
+        return !inflight.isEmpty();
+    }
+
+    @Override
+    public void restrictTo(@Nullable List<String> queues) {
+        if (!Objects.equals(queues, onlyQueues)) {
+            synchronized (this) {
+                onlyQueues = queues;
+            }
+            wake();
+        }
     }
 
     /** Removes an ended subscription from the wait list. */

@@ -12,13 +12,15 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import dev.mqttdq.queues.placement.Relay;
+import dev.mqttdq.queues.placement.RelayOptions;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +48,11 @@ final class QueueSubscription implements Subscriber {
     private final QueueTopic topic;
     private volatile Options options;
     private volatile boolean ended;
-    private @Nullable Runnable end;
+    private volatile Set<QueueTopic.Scope> allowed;
+    private QueueSubscriptions.@Nullable Attachment attachment;
 
-    QueueSubscription(DeliveryWindow window, QueueTopic topic, Options options) {
+    QueueSubscription(DeliveryWindow window, QueueTopic topic, Options options, Set<QueueTopic.Scope> allowed) {
+        this.allowed = allowed;
         this.window = window;
         this.topic = topic;
         this.options = options;
@@ -76,14 +80,26 @@ final class QueueSubscription implements Subscriber {
         return topic;
     }
 
-    boolean isAttached() {
-        return end != null;
+    /** Applies changed ACL rules. */
+    void allow(Set<QueueTopic.Scope> scopes) {
+        boolean changed = !scopes.equals(allowed);
+        allowed = scopes;
+        if (changed && attachment != null) {
+            attachment.scopesChanged();
+        }
+    }
+
+    @Override
+    public Set<QueueTopic.Scope> scopes() {
+        return window.client().isInstance()
+                ? RelayOptions.of(options.identifier()).scopes()
+                : allowed;
     }
 
     /** Does nothing if it is already attached. */
     void attach(QueueSubscriptions subscriptions) {
-        if (end == null) {
-            end = subscriptions.subscribe(topic, this);
+        if (attachment == null) {
+            attachment = subscriptions.subscribe(topic, this);
         }
     }
 
@@ -112,7 +128,9 @@ final class QueueSubscription implements Subscriber {
 
     @Override
     public boolean noLocal() {
-        return window.client().isInstance() ? options.identifier() == Relay.NO_LOCAL_IDENTIFIER : options.noLocal();
+        return window.client().isInstance()
+                ? RelayOptions.of(options.identifier()).noLocal()
+                : options.noLocal();
     }
 
     /** A peer has appended it to the properties of a relayed message. */
@@ -127,10 +145,21 @@ final class QueueSubscription implements Subscriber {
                 .orElse(null);
     }
 
+    /**
+     * The queue may still wait for the messages in flight, so {@link #end} must follow if there are any at the close.
+     */
+    void unsubscribe() {
+        stop(QueueSubscriptions.Attachment::unsubscribe);
+    }
+
     void end() {
+        stop(QueueSubscriptions.Attachment::close);
+    }
+
+    private void stop(Consumer<QueueSubscriptions.Attachment> event) {
         ended = true;
-        if (end != null) {
-            end.run();
+        if (attachment != null) {
+            event.accept(attachment);
         }
         window.forget(this);
     }

@@ -12,9 +12,8 @@ import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
@@ -25,11 +24,9 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +39,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     final QueueCounters counters = new QueueCounters();
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
-    private final LimitDrops limitDrops = new LimitDrops(counters);
+    private final QueueStatus status = new QueueStatus(counters, dispatched);
     private final QueueContext context;
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings environment;
@@ -209,8 +206,12 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         settings.maxMessages(),
                         settings.maxMessageBytes(),
                         settings.retention().toMillis(),
-                        kept ? evictionHandler : null);
+                        kept ? evictionHandler : null,
+                        settings.maxGroupMessages());
         return PartitionSettings.ofQueue(settings.lastValue(), true, limits)
+                .groupedBy(settings.groupLevels())
+                .waitingWhenFull(settings.waitsWhenFull())
+                .droppingExpired()
                 .preferring(Priority.of(settings, environment.publisher()));
     }
 
@@ -239,21 +240,29 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         MessageQueue running = running();
         PartitionSnapshot stored = running == null ? lastStored : running.stored();
         IngressState session = running == null ? IngressState.INITIAL : running.session();
-        int silent = context.subscriptions().silent(definition.name());
+        DeadLetters letters = deadLetters();
+        QueueStatus.Result assessed = status.assess(
+                new QueueStatus.Facts(
+                        definition.settings(),
+                        stored,
+                        session,
+                        letters,
+                        whyNotRunning(),
+                        environment.problem(),
+                        isPaused()),
+                context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
         long replaced = counters.drop(DropReason.REPLACED);
-        long oldest = stored.oldestArrivalMillis();
+
         return new QueueView(
                 definition,
                 new QueueStats(
                         stored.messages(),
                         stored.liveBytes(),
                         stored.bytesOnDisk(),
-                        oldest == 0
-                                ? 0
-                                : Math.max(0, context.clock().millis() - AgeClock.corrected(context.clock(), oldest)),
+                        ageMillis(stored.oldestArrivalMillis()),
                         dispatched.consumers.get(),
-                        silent,
+                        dispatched.silent.get(),
                         dispatched.inflight.get(),
                         counters.enqueue(),
                         dispatched.delivered.sum(),
@@ -263,47 +272,25 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         expired,
                         counters.drop() - expired - replaced,
                         session.subscribed() && isOwned() && environment.source() != null,
-                        problem(stored, session, silent)),
+                        assessed.problem(),
+                        letters == null ? 0 : letters.count(),
+                        assessed.findings()),
                 isPaused(),
                 session.notices());
     }
 
-    private @Nullable String loss(IngressState session) {
-        long now = context.nanoTime().getAsLong();
-        if (limitDrops.hasRecentLoss(definition.settings().deadLetterLimits(), now)) {
-            return QueueStats.DROPPING_AT_LIMITS;
+    /** The age of a stored message; 0 for the arrival time 0, which stands for no message. */
+    long ageMillis(long arrivalMillis) {
+        if (arrivalMillis == 0) {
+            return 0;
         }
-        DeadLetters letters = deadLetters();
-        return letters != null && letters.isDropping(now) ? QueueStats.DROPPING_DEAD_LETTERS : session.loss();
+        return Math.max(0, context.clock().millis() - AgeClock.corrected(context.clock(), arrivalMillis));
     }
 
-    /** Any message loss, and then the most serious other problem. */
-    private @Nullable String problem(PartitionSnapshot stored, IngressState session, int silent) {
-        String loss = loss(session);
-        String other = mostSeriousProblem(stored, session, silent);
-        if (loss == null || loss.equals(other)) {
-            return other;
+    private @Nullable String whyNotRunning() {
+        if (!isOwned()) {
+            return "no instance runs this queue: " + ownership().whyUnowned(directory());
         }
-        return other == null ? loss : loss + "; " + other;
-    }
-
-    private @Nullable String mostSeriousProblem(PartitionSnapshot stored, IngressState session, int silent) {
-        return Stream.of(
-                        isOwned()
-                                ? null
-                                : "no instance runs this queue: " + ownership().whyUnowned(directory()),
-                        isOpening() ? "loading stored messages" : null,
-                        problem(),
-                        stored.problem(),
-                        environment.problem(),
-                        session.problemOrWarning(),
-                        isPaused() ? "paused: messages are stored but not delivered" : null,
-                        silent == 0
-                                ? null
-                                : silent + " subscriptions use a filter other than "
-                                        + definition.settings().topicFilter().value() + " and receive nothing")
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(null);
+        return isOpening() ? "loading stored messages" : problem();
     }
 }

@@ -12,15 +12,16 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.dispatch.SentMark;
 import dev.mqttdq.queues.placement.Instances.Owner;
+import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -46,9 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A message that was acknowledged to the source survives the process. It is settled when a consumer acknowledges it,
  * when a limit, its age or its expiry removes it, when a newer message with its key replaces it, or when it is
- * dead-lettered. Expiry is checked at dispatch, so without consumers an expired message stays stored and counted until
- * it exceeds the retention period. See {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for
- * durability.
+ * dead-lettered. See {@link Dispatcher} for ordering and redelivery, and {@link PartitionQueue} for durability.
  *
  * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report
  * consumer events; everything else belongs to the manager's loop.
@@ -117,11 +116,13 @@ final class MessageQueue implements Running {
     }
 
     private InboundFlow newInboundFlow() {
-        return new InboundFlow(
+        InboundFlow flow = new InboundFlow(
                 "queue-" + managed.name(),
                 managed.environment().subscription(managed.definition(), context.sessions()),
                 new InboundFlow.Target(List.of(new PartitionChannel(intake::take)), enqueued, MAX_PENDING_BYTES),
                 new InboundFlow.Context(context.flows(), context.sessions(), runtime));
+        flow.adapter().observeFull(() -> stored().waitsAtLimit());
+        return flow;
     }
 
     @Override
@@ -178,10 +179,6 @@ final class MessageQueue implements Running {
         }
     }
 
-    TopicFilter topicFilter() {
-        return managed.definition().settings().topicFilter();
-    }
-
     @Override
     public void pause(boolean paused) {
         if (this.paused == paused) {
@@ -199,6 +196,19 @@ final class MessageQueue implements Running {
 
     CompletableFuture<List<ConsumerView>> consumers() {
         return CompletableFuture.supplyAsync(dispatcher::consumers, loop::execute);
+    }
+
+    CompletableFuture<List<QueueGroups.Group>> groups(String from, String containing, int limit) {
+        return store.groups(from, containing, limit)
+                .thenApplyAsync(page -> page.stream().map(this::view).toList(), loop::execute);
+    }
+
+    private QueueGroups.Group view(GroupBacklog backlog) {
+        return new QueueGroups.Group(
+                backlog.group(),
+                backlog.messages(),
+                managed.ageMillis(backlog.oldestArrivalMillis()),
+                dispatcher.consumersOf(backlog.group()));
     }
 
     @Override
@@ -247,9 +257,11 @@ final class MessageQueue implements Running {
 
     /** Receives the messages that a limit evicts, on the partition's thread. */
     private void deadLetterEvicted(StoredMessage stored, DropReason reason) {
-        String why = reason == DropReason.LIMIT
-                ? "the queue exceeded its limits"
-                : "it was older than data_retention_period";
+        String why = switch (reason) {
+            case LIMIT -> "the queue exceeded its limits";
+            case GROUP_LIMIT -> "its group exceeded limits.max_group_message_count";
+            default -> "it was older than data_retention_period";
+        };
         DeadLetter letter = new DeadLetter(
                 stored.message(), reason, 0, why, runtime.wallClock().millis());
         storeDeadLetter(letter, () -> store.settle(stored.offset(), Settlement.dropped(reason)));
@@ -292,8 +304,8 @@ final class MessageQueue implements Running {
     }
 
     /**
-     * Enqueues another queue's dead letter as a new message. Yields false if it has no key here, or if it was evicted
-     * and this queue forwards its own evictions, which could form a cycle.
+     * Enqueues another queue's dead letter as a new message. Yields false if it has no key or no room here, or if it
+     * was evicted and this queue forwards its own evictions, which could form a cycle.
      */
     CompletableFuture<Boolean> enqueue(DeadLetter letter) {
         MessageQueueSettings settings = managed.definition().settings();
@@ -301,7 +313,9 @@ final class MessageQueue implements Running {
                 && settings.deadLetterLimits()
                 && settings.deadLetterQueue() != null;
         CompletableFuture<Void> stored = new CompletableFuture<>();
-        boolean accepted = !mayCycle && intake.take(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
+        boolean accepted = !mayCycle
+                && !stored().waitsAtLimit()
+                && intake.take(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
@@ -345,6 +359,7 @@ final class MessageQueue implements Running {
 
     @Override
     public void stop() throws InterruptedException {
+        withDispatcher(Dispatcher::close);
         context.subscriptions().serve(this, Set.of());
         try {
             inbound.drainAndStop();

@@ -7,6 +7,7 @@ import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.placement.Instances.Destination;
+import dev.mqttdq.response.queue.QueueGroups;
 import java.util.List;
 import java.util.Optional;
 
@@ -47,6 +48,9 @@ public interface MessageQueues {
     QueueContents kept(String name);
 
     List<ConsumerView> consumers(String name);
+
+    /** The groups with a backlog whose name contains a text, ordered by name, from one name on. */
+    List<QueueGroups.Group> groups(String name, String from, String containing, int limit);
 
     /** Whether any queue is still opening, which takes minutes for a large backlog. */
     boolean areOpening();

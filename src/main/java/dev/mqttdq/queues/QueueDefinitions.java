@@ -58,9 +58,12 @@ final class QueueDefinitions {
         return current;
     }
 
-    private void requireValidSource(MessageQueueSettings settings) {
+    private void requireValid(MessageQueueSettings settings) {
         SourceRules.problem(configurations.get(), settings, false).ifPresent(rule -> {
             throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, "source: " + rule);
+        });
+        SourceRules.conflicts(configurations.get(), settings).forEach((key, rule) -> {
+            throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, key + ": " + rule);
         });
     }
 
@@ -112,7 +115,7 @@ final class QueueDefinitions {
         }
         try {
             MessageQueueSettings settings = withDefaultSource(creation.settings());
-            requireValidSource(settings);
+            requireValid(settings);
             additions.add(settings, count -> CapacityRules.queueProblem(configurations.get(), count));
         } catch (QueueRefusedException e) {
             creation.result().completeExceptionally(e);
@@ -125,7 +128,7 @@ final class QueueDefinitions {
     }
 
     void update(MessageQueueSettings settings) {
-        requireValidSource(settings);
+        requireValid(settings);
         registry.atomically(() -> apply(registry.update(settings)));
         // A new dead_letter_queue may have another owner, which starts periodic forwarding.
         queues.reconcile();

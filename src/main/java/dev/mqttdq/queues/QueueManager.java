@@ -17,6 +17,7 @@ import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Attachment;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
@@ -25,6 +26,7 @@ import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
@@ -292,6 +294,11 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
+    public List<QueueGroups.Group> groups(String name, String from, String containing, int limit) {
+        return StoredMessages.answer(running(name).groups(from, containing, limit));
+    }
+
+    @Override
     public QueueContents kept(String name) {
         return running(name);
     }
@@ -349,8 +356,13 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public Runnable subscribe(QueueTopic topic, Subscriber subscriber) {
+    public Attachment subscribe(QueueTopic topic, Subscriber subscriber) {
         return context.subscriptions().add(topic, subscriber);
+    }
+
+    @Override
+    public Optional<MessageQueueSettings> settingsOf(String name) {
+        return context.registry().serving(name).map(QueueDefinition::settings);
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.registry.QueueDefinition;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import java.util.List;
 
 /**
@@ -13,8 +13,18 @@ import java.util.List;
 public record QueueView(QueueDefinition definition, QueueStats stats, boolean paused, List<String> sourceNotices) {
 
     History.Sample sample() {
-        String status = stats.problem() != null ? "error" : stats.localConnected() ? "ok" : "disconnected";
+
         return new History.Sample(
-                definition.name(), stats.enqueued(), stats.acked(), stats.dropped(), stats.messages(), status);
+                definition.name(), stats.enqueued(), stats.acked(), stats.dropped(), stats.messages(), status());
+    }
+
+    private String status() {
+        if (stats.hasCriticalProblem()) {
+            return "error";
+        }
+        if (!stats.localConnected()) {
+            return "disconnected";
+        }
+        return stats.problem() == null ? "ok" : "partial";
     }
 }

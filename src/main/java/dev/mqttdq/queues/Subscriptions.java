@@ -4,6 +4,8 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.Consumer;
+import dev.mqttdq.queues.dispatch.Dispatcher;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Attachment;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
@@ -17,13 +19,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing or has another
- * filter. It has a {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
+ * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing.
+ * It has a {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
  */
 final class Subscriptions {
 
@@ -49,19 +52,10 @@ final class Subscriptions {
         private final Set<Subscription> subscriptions = new LinkedHashSet<>();
         private @Nullable MessageQueue queue;
 
-        /** Attaches a subscription if the queue's filter fits. */
-        void attach(Subscription subscription) {
-            subscription.attach(fits(subscription) ? queue : null);
-        }
-
-        boolean fits(Subscription subscription) {
-            return queue != null && subscription.topic.fits(queue.topicFilter());
-        }
-
         /** Sets or clears the queue that runs under this name. */
-        void isOf(@Nullable MessageQueue other) {
+        void setQueue(@Nullable MessageQueue other) {
             queue = other;
-            subscriptions.forEach(this::attach);
+            subscriptions.forEach(subscription -> subscription.attach(other));
         }
 
         boolean isUnused() {
@@ -69,21 +63,20 @@ final class Subscriptions {
         }
     }
 
-    /** Attaches a subscription now or when its queue runs, and returns the action that ends it. */
-    synchronized Runnable add(QueueTopic topic, Subscriber subscriber) {
+    /** Attaches a subscription now or when its queue runs. */
+    synchronized Attachment add(QueueTopic topic, Subscriber subscriber) {
         Subscription subscription = new Subscription(topic, subscriber);
         Named named = byName.computeIfAbsent(topic.name(), name -> new Named());
         named.subscriptions.add(subscription);
-        named.attach(subscription);
+        subscription.attach(named.queue);
         subscription.follow();
-        return () -> remove(subscription);
+        return subscription;
     }
 
     private synchronized void remove(Subscription subscription) {
         byName.computeIfPresent(subscription.topic.name(), (name, named) -> {
             named.subscriptions.remove(subscription);
-            subscription.attach(null);
-            subscription.relayFrom(List.of());
+
             return named.isUnused() ? null : named;
         });
     }
@@ -93,7 +86,7 @@ final class Subscriptions {
         names.forEach(name -> byName.computeIfAbsent(name, same -> new Named()));
         byName.forEach((name, named) -> {
             if (names.contains(name) != (named.queue == queue)) {
-                named.isOf(names.contains(name) ? queue : null);
+                named.setQueue(names.contains(name) ? queue : null);
             }
         });
         byName.values().removeIf(Named::isUnused);
@@ -121,23 +114,15 @@ final class Subscriptions {
         return named == null ? null : named.queue;
     }
 
-    /** The number of subscriptions whose filter differs from the running queue's. */
-    synchronized int silent(String name) {
-        Named named = byName.get(name);
-        return named == null || named.queue == null
-                ? 0
-                : (int) named.subscriptions.stream()
-                        .filter(subscription -> !named.fits(subscription))
-                        .count();
-    }
-
     /** A client's subscription, attached to a queue or waiting for one. */
-    private final class Subscription {
+    private final class Subscription implements Attachment {
 
         private final QueueTopic topic;
         private final Subscriber subscriber;
         private final Map<PeerListenerEndpoint, Relay> relays = new HashMap<>();
-        private Runnable detach = () -> {};
+        private @Nullable MessageQueue queue;
+        private @Nullable Consumer consumer;
+        private boolean ended;
 
         Subscription(QueueTopic topic, Subscriber subscriber) {
             this.topic = topic;
@@ -145,13 +130,49 @@ final class Subscriptions {
         }
 
         /** Replaces the local queue that it receives from. */
-        void attach(@Nullable MessageQueue queue) {
-            detach.run();
-            detach = () -> {};
-            if (queue != null) {
-                Consumer consumer = new Consumer(subscriber);
-                queue.withDispatcher(dispatcher -> dispatcher.attach(consumer));
-                detach = () -> queue.withDispatcher(dispatcher -> dispatcher.detach(consumer));
+        void attach(@Nullable MessageQueue next) {
+            notifyQueue(Dispatcher::detach);
+            queue = next;
+            consumer = next == null ? null : new Consumer(topic, subscriber);
+            notifyQueue(Dispatcher::attach);
+        }
+
+        private void notifyQueue(BiConsumer<Dispatcher, Consumer> event) {
+            Consumer attached = consumer;
+            if (queue != null && attached != null) {
+                queue.withDispatcher(dispatcher -> event.accept(dispatcher, attached));
+            }
+        }
+
+        @Override
+        public void close() {
+            synchronized (Subscriptions.this) {
+                ended = true;
+                remove(this);
+                attach(null);
+                relayFrom(List.of());
+            }
+        }
+
+        @Override
+        public void unsubscribe() {
+            synchronized (Subscriptions.this) {
+                ended = true;
+                remove(this);
+                notifyQueue(Dispatcher::unsubscribe);
+                relays.values().forEach(Relay::unsubscribe);
+            }
+        }
+
+        @Override
+        public void scopesChanged() {
+            synchronized (Subscriptions.this) {
+                if (!ended) {
+                    notifyQueue(Dispatcher::rebind);
+                    // A peer learns the scopes from the SUBSCRIBE.
+                    relayFrom(List.of());
+                    follow();
+                }
             }
         }
 

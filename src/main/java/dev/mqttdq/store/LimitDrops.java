@@ -3,7 +3,7 @@ package dev.mqttdq.store;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Detects that a partition drops messages at its {@link QueueLimits}, by comparing its counter. Thread-safe. */
+/** Detects that a partition drops messages for one reason, by comparing its counter. Thread-safe. */
 public final class LimitDrops {
 
     /** How long the status shows any loss after it was noticed. */
@@ -13,16 +13,22 @@ public final class LimitDrops {
     public static final Duration ONGOING = Duration.ofSeconds(15);
 
     private final QueueCounters counters;
+    private final DropReason reason;
     private long seen;
     private @Nullable Long noticedAtNanos;
 
     public LimitDrops(QueueCounters counters) {
+        this(counters, DropReason.LIMIT);
+    }
+
+    public LimitDrops(QueueCounters counters, DropReason reason) {
+        this.reason = reason;
         this.counters = counters;
     }
 
     /** @param kept whether the messages dropped since the last call became dead letters, and so are not lost */
     public synchronized boolean hasRecentLoss(boolean kept, long nowNanos) {
-        long dropped = counters.drop(DropReason.LIMIT) - counters.inherited(DropReason.LIMIT);
+        long dropped = counters.drop(reason) - counters.inherited(reason);
         if (dropped > seen && !kept) {
             noticedAtNanos = nowNanos;
         }

@@ -33,6 +33,11 @@ public record PartitionSnapshot(
         @Nullable String problem,
         boolean broken) {
 
+    /** Whether appends wait because of {@link PartitionSettings#waitsWhenFull}. */
+    public boolean waitsAtLimit() {
+        return PartitionSettings.FULL.equals(problem);
+    }
+
     public PartitionSnapshot brokenBy(String cause) {
         return new PartitionSnapshot(
                 buffered,

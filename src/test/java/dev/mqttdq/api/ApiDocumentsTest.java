@@ -12,7 +12,9 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.response.ListenerView;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueFinding;
+import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.Javadoc;
 import java.io.IOException;
@@ -62,6 +64,8 @@ class ApiDocumentsTest {
             Map.entry(BufferSnapshot.class, "BufferDetail"),
             Map.entry(ConnectorSnapshot.class, "ConnectorDetail"),
             Map.entry(QueueStats.class, "QueueStats"),
+            Map.entry(QueueFinding.class, "QueueFinding"),
+            Map.entry(QueueGroups.Group.class, "QueueGroup"),
             Map.entry(BatchStats.class, "BatchStats"),
             Map.entry(SourceWarning.class, "SourceWarning"),
             Map.entry(BridgeSnapshot.Losing.class, "Losing"),

@@ -14,7 +14,9 @@ import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueFinding;
+import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -35,7 +37,8 @@ import org.springframework.util.FileSystemUtils;
 /** The real registry in a directory of its own, but no messages: queues do as a test says. */
 public final class FakeQueues implements MessageQueues, QueueContents, AutoCloseable {
 
-    private static final QueueStats NOTHING = new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null);
+    private static final QueueStats NOTHING =
+            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of());
 
     private final Map<String, QueueStats> stats = new HashMap<>();
     private final Map<String, Boolean> pausedByName = new HashMap<>();
@@ -237,5 +240,19 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
     @Override
     public void close() throws IOException {
         FileSystemUtils.deleteRecursively(directory);
+    }
+
+    static List<QueueFinding> findings(@Nullable String problem) {
+        return problem == null ? List.of() : List.of(QueueFinding.Kind.STORAGE.with(problem));
+    }
+
+    @Override
+    public List<QueueGroups.Group> groups(String name, String from, String containing, int limit) {
+        consumers(name);
+        return Stream.of("", "devices/<b>pump</b>", "devices/valve")
+                .filter(group -> group.compareTo(from) >= 0 && group.contains(containing))
+                .limit(limit)
+                .map(group -> new QueueGroups.Group(group, 2, 4_500, 0))
+                .toList();
     }
 }

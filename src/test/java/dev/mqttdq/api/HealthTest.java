@@ -13,7 +13,7 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.listener.QueueListener;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -225,7 +225,25 @@ class HealthTest {
     }
 
     private static QueueStats stats(long messages, boolean localConnected, @Nullable String problem) {
-        return new QueueStats(messages, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, localConnected, problem);
+        return new QueueStats(
+                messages,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                0,
+                localConnected,
+                problem,
+                0,
+                FakeQueues.findings(problem));
     }
 
     private static BufferSnapshot filled(int index, long bytes) {

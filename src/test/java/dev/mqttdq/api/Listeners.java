@@ -27,7 +27,7 @@ final class Listeners {
         }
 
         @Override
-        public Runnable subscribe(QueueTopic topic, Subscriber subscriber) {
+        public QueueSubscriptions.Attachment subscribe(QueueTopic topic, Subscriber subscriber) {
             throw new IllegalStateException("nobody subscribes here");
         }
     }

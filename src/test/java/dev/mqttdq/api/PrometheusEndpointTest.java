@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.api.metrics.SeriesMeters;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import java.io.IOException;
 import java.time.Duration;
@@ -126,7 +126,27 @@ class PrometheusEndpointTest {
     @Test
     void exportsTheSameQueueMetricsAsTheRestApi() throws Exception {
         queues.create(FakeQueues.queue("orders", "orders/#"));
-        queues.does("orders", new QueueStats(1, 2, 3, 4_500, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, false, "locked"));
+        queues.does(
+                "orders",
+                new QueueStats(
+                        1,
+                        2,
+                        3,
+                        4_500,
+                        5,
+                        6,
+                        7,
+                        8,
+                        9,
+                        10,
+                        11,
+                        12,
+                        13,
+                        14,
+                        false,
+                        "locked",
+                        0,
+                        FakeQueues.findings("locked")));
         meters.refresh();
 
         List<String> lines = Stream.of(

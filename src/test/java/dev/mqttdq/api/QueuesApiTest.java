@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.StorageException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
@@ -327,7 +327,27 @@ class QueuesApiTest {
     @Test
     void returnsQueueStatistics() throws Exception {
         create("a");
-        queues.does("a", new QueueStats(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, false, "no space left"));
+        queues.does(
+                "a",
+                new QueueStats(
+                        1,
+                        2,
+                        3,
+                        4,
+                        5,
+                        6,
+                        7,
+                        8,
+                        9,
+                        10,
+                        11,
+                        12,
+                        13,
+                        14,
+                        false,
+                        "no space left",
+                        0,
+                        FakeQueues.findings("no space left")));
 
         assertThat(JSON.readTree(get("/queue/a").body()).path("stats").toString())
                 .isEqualTo("{\"messages\":1,\"bytes\":2,\"bytes_on_disk\":3,\"oldest_age_ms\":4,\"subscribers\":5,"

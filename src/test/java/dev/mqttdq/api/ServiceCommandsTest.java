@@ -9,7 +9,8 @@ import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
@@ -147,6 +149,23 @@ class ServiceCommandsTest {
     }
 
     @Test
+    void listsGroupsInPages() {
+        assertThat(run("queues groups orders --search=valve", ExitCode.OK))
+                .containsPattern("(?m)^devices/valve +2 .* 0$")
+                .doesNotContain("pump");
+
+        // The first group has an empty name.
+        String cursor = Responses.JSON
+                .readTree(run("queues groups orders --limit=1 --json", ExitCode.OK))
+                .at("/meta/cursor")
+                .asString();
+        assertThat(run("queues groups orders --limit=1 --cursor=" + cursor, ExitCode.OK))
+                .contains("pump")
+                .doesNotContain("valve");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("More groups follow");
+    }
+
+    @Test
     void managesQueues() {
         run("queues create jobs jobs/# is_lastvalue=false max_deliveries=5", ExitCode.OK);
         run("queues update jobs limits.max_message_count=1000", ExitCode.OK);
@@ -162,7 +181,7 @@ class ServiceCommandsTest {
 
         run("queues update tasks max_deliveries=0", ExitCode.INVALID);
         run("queues update tasks max_deliveries", ExitCode.USAGE);
-        queues.does("orders", new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null));
+        queues.does("orders", new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null, 0, List.of()));
         run("queues delete orders", ExitCode.INVALID);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .containsSubsequence("max_deliveries", "KEY=VALUE", "Pass --force");

@@ -5,7 +5,7 @@ import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
@@ -105,6 +105,8 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 8,
                 0,
                 true,
-                problem);
+                problem,
+                0,
+                FakeQueues.findings(problem));
     }
 }

@@ -14,6 +14,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.key.KeyExpression;
@@ -419,13 +420,17 @@ class MessageQueuesConfigurationTest {
                 lastValue,
                 KeyExpression.parse("message.topic"),
                 null,
+                0,
                 Duration.ofDays(7),
                 DispatchStrategy.RANDOM,
                 TopicForm.ORIGINAL,
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                StorageSettings.WhenFull.DROP_OLDEST,
                 10,
                 Duration.ofMillis(100),
+                Duration.ZERO,
                 Duration.ZERO,
                 -1,
                 null,

@@ -3,15 +3,26 @@ package dev.mqttdq.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.ListenerSsl;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.SslSettings.Verify;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.queues.dispatch.DispatchFixture;
+import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.queues.placement.RelayOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -155,5 +166,79 @@ class AccessTest {
 
     private static Rule deny(@Nullable String username, String... topics) {
         return new Rule(false, username, null, false, List.of(topics));
+    }
+
+    /**
+     * The oracle applies the rules to one concrete topic. Permission for the queue's name stands for all its topics.
+     */
+    @Test
+    void noSubscriptionReadsAGroupThatItsRulesDeny() {
+        Random random = new Random(1);
+        List<String> topics = List.of(
+                "d", "d/a", "d/b", "d/worker", "d/a/c", "d/b/c", "d/worker/c", "d/a/a", "d/a/c/c", "d/worker/c/c");
+        List<String> filters = List.of(
+                "#",
+                "d",
+                "d/#",
+                "d/+",
+                "d/+/c",
+                "d/+/c/#",
+                "d/a",
+                "d/a/#",
+                "d/a/c",
+                "d/a/c/#",
+                "d/a/+",
+                "d/b/#",
+                "d/worker/#",
+                "+/a/#");
+        Supplier<String> anyFilter = () -> filters.get(random.nextInt(filters.size()));
+        Supplier<String> anySubscription = () -> random.nextInt(4) == 0 ? "$queue/q" : "$queue/q/" + anyFilter.get();
+        MessageQueueSettings base = DispatchFixture.settings(Map.of());
+        Set<QueueTopic.Scope> reached = EnumSet.noneOf(QueueTopic.Scope.class);
+        for (int round = 0; round < 5_000; round++) {
+            List<Rule> rules = Stream.generate(() -> new Rule(
+                            random.nextInt(3) > 0,
+                            null,
+                            null,
+                            false,
+                            List.of(anySubscription.get().replace("worker", "${username}"))))
+                    .limit(3)
+                    .toList();
+            QueueTopic subscription = QueueTopic.parse(
+                            random.nextBoolean() ? anySubscription.get() : "$share/q/" + anyFilter.get())
+                    .orElseThrow();
+            Set<QueueTopic.Scope> scopes = access(rules).scopes(WORKER, subscription);
+            assertThat(RelayOptions.of(new RelayOptions(false, scopes).identifier())
+                            .scopes())
+                    .isEqualTo(scopes);
+            // The queue gets its settings after the authorization.
+            MessageQueueSettings queue = Records.copy(
+                    MessageQueueSettings.class,
+                    base,
+                    Map.of("groupLevels", 1 + random.nextInt(4), "topicFilter", new TopicFilter(anyFilter.get())));
+            QueueTopic.Target target = subscription
+                    .targetIn(queue)
+                    .filter(found -> scopes.contains(found.scope()))
+                    .orElse(null);
+            for (String topic : topics) {
+                if (target != null
+                        && queue.topicFilter().matches(topic)
+                        && (target.group() == null || target.group().equals(queue.groupOf(topic)))) {
+                    reached.add(target.scope());
+                    assertThat(rules.stream()
+                                    .filter(rule -> decides(rule, topic))
+                                    .findFirst()
+                                    .map(Rule::allow))
+                            .as("%s reads %s with %s", subscription, topic, rules)
+                            .contains(true);
+                }
+            }
+        }
+        assertThat(reached).contains(QueueTopic.Scope.ALL_GROUPS, QueueTopic.Scope.ONE_GROUP);
+    }
+
+    private static boolean decides(Rule rule, String topic) {
+        TopicFilter filter = new TopicFilter(rule.topics().get(0).replace("${username}", "worker"));
+        return filter.matches("$queue/q/" + topic) || rule.allow() && filter.matches("$queue/q");
     }
 }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
@@ -57,7 +58,7 @@ class DeliveryWindowTest {
             new Session(new ClientName(null, "c"), new PacketIds(0, 0), context),
             context);
     private final QueueSubscription subscription = new QueueSubscription(
-            window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false, false));
+            window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false, false), Set.of());
 
     @AfterEach
     void close() {

@@ -53,7 +53,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
     }
 
     @Override
-    public Runnable subscribe(QueueTopic topic, Subscriber subscriber) {
+    public QueueSubscriptions.Attachment subscribe(QueueTopic topic, Subscriber subscriber) {
         Member member = new Member(topic, subscriber);
         loop.execute(() -> {
             queue(topic.name()).members.add(member);

@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.TestBroker;
 import dev.mqttdq.testkit.Threads;

@@ -23,7 +23,7 @@ final class QueueClient implements Subscriber, AutoCloseable {
     QueueClient(QueueSubscriptions subscriptions, String topic) {
         QueueTopic parsed = QueueTopic.parse(topic).orElseThrow();
         subscriptions.make(parsed).join();
-        end = subscriptions.subscribe(parsed, this);
+        end = subscriptions.subscribe(parsed, this)::close;
     }
 
     /** From now on it answers nothing. */

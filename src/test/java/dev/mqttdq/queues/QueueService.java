@@ -9,7 +9,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings.DispatchStrategy;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.testkit.StatusApi;
 import dev.mqttdq.testkit.TestBroker;
 import dev.mqttdq.testkit.WholeFile;

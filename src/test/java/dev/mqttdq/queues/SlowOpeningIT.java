@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.queues.registry.QueueRefusedException;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.TestBroker;

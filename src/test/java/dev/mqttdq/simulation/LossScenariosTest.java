@@ -102,7 +102,7 @@ class LossScenariosTest {
                 }
                 """);
         publish(5);
-        assertThat(queueProblem()).isNull();
+        assertThat(queueProblem()).contains("kept as dead letters").doesNotContain("lost");
 
         publish(10);
 

@@ -24,7 +24,7 @@ final class ModelConsumers {
     private final Ledger ledger;
     private final int count;
     private final Duration processingTime;
-    private final List<Runnable> unsubscribes = new ArrayList<>();
+    private final List<QueueSubscriptions.Attachment> unsubscribes = new ArrayList<>();
     private final List<Message> unanswered = new ArrayList<>();
     private @Nullable QueueSubscriptions queues;
     private Mode mode = Mode.ACKNOWLEDGING;
@@ -42,7 +42,7 @@ final class ModelConsumers {
         queues = next;
         connection++;
         unanswered.clear();
-        unsubscribes.forEach(Runnable::run);
+        unsubscribes.forEach(QueueSubscriptions.Attachment::close);
         unsubscribes.clear();
         for (int i = 0; next != null && i < count; i++) {
             unsubscribes.add(next.subscribe(
@@ -81,7 +81,7 @@ final class ModelConsumers {
                         received.accept(message);
                         return Answer.SENT;
                     }
-                });
+                })::close;
     }
 
     boolean areHealthy() {

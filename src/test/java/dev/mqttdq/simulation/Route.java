@@ -67,11 +67,11 @@ record Route(
                 true,
                 Duration.ZERO,
                 Long.MAX_VALUE,
-                queue.maxMessages(),
+                queue.waitsWhenFull() ? Long.MAX_VALUE : queue.maxMessages(),
                 queue.deadLetterBytes() > 0,
                 false,
                 false,
-                consumers == 1,
+                consumers == 1 || queue.hasGroups(),
                 false,
                 Scenario.MAIN_HOST,
                 null);

@@ -200,6 +200,10 @@ final class Scenario {
             if (consumers > 0) {
                 fixed.put(QUEUE, "topic_filter = \"" + QUEUE + "/#\"" + choose(FIXED_QUEUE_SETTINGS));
                 reloadable.put(QUEUE, choose(QUEUE_SETTINGS));
+                // A further random draw would change the scenarios of the recorded seeds.
+                if ((remote + reloadable.get(QUEUE)).hashCode() % 3 == 0) {
+                    fixed.merge(QUEUE, ", group_levels = 9, unsubscribe_grace = 5s", String::concat);
+                }
                 queueAtRemote = direct
                         && random.nextInt(4) == 0
                         && !remote.matches(".*(max_packet_size|session_expiry_s|retain_handling).*");
@@ -414,9 +418,12 @@ final class Scenario {
 
     private String source(String route) {
         if (startsAtListener(route)) {
-            boolean waits =
-                    waitsWhenFull && !route.equals(QUEUE) && !fixed.get(route).contains("latest");
-            return ", source = listener" + (waits ? ", queue.when_full = wait" : "");
+            if (!waitsWhenFull || fixed.get(route).matches(".*(latest|is_lastvalue = true).*")) {
+                return ", source = listener";
+            }
+            return route.equals(QUEUE)
+                    ? ", source = listener, is_lastvalue = false, when_full = wait"
+                    : ", source = listener, queue.when_full = wait";
         }
         return queueAtRemote && route.equals(QUEUE) ? ", source = r" : "";
     }

@@ -51,7 +51,7 @@ final class WireConsumers implements QueueSubscriptions {
     }
 
     @Override
-    public Runnable subscribe(QueueTopic topic, Subscriber consumer) {
+    public QueueSubscriptions.Attachment subscribe(QueueTopic topic, Subscriber consumer) {
         CompletableFuture<Client> connected = new CompletableFuture<>();
         service.accept(new Link(
                 scheduler,

@@ -15,7 +15,7 @@ import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.version.BuildInfo;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -12,7 +12,7 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.queues.QueueView;
-import dev.mqttdq.response.QueueStats;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
@@ -278,13 +278,22 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_dropped_total",
                     "Messages dropped: over a limit, rejected too often, corrupt, or without a key",
                     QueueStats::dropped),
+            QUEUE.series("mqtt_dq_queue_dead_letters", "Dead letters kept with the queue", QueueStats::deadLetters),
+            QUEUE.series(
+                    "mqtt_dq_queue_stalled",
+                    "1 while a consumer hangs or a message keeps failing",
+                    queue -> flag(queue.hasStall())),
+            QUEUE_VIEW.series(
+                    "mqtt_dq_queue_group_levels",
+                    "The setting group_levels; 0 without groups",
+                    queue -> queue.definition().settings().groupLevels()),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
                     "1 while the queue is connected to its source",
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
                     "mqtt_dq_queue_problem",
-                    "1 while the queue reports a problem other than drops at its limits",
+                    "1 while the queue has a critical finding",
                     queue -> flag(queue.hasCriticalProblem())));
 
     /** Whether the value is monotonic for the life of the process. */

@@ -21,6 +21,7 @@ import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
+import dev.mqttdq.response.queue.QueueGroups;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -250,6 +251,19 @@ class QueuesController {
     @GetMapping(QUEUE + "/consumers")
     ResponseEntity<Consumers> consumers(@PathVariable String name) {
         return PluginApi.json(new Consumers(queues.consumers(name)));
+    }
+
+    @GetMapping(QUEUE + "/groups")
+    ResponseEntity<QueueGroups> groups(
+            @PathVariable String name,
+            @RequestParam(defaultValue = "") String search,
+            @RequestParam(required = false) @Nullable String limit,
+            @RequestParam(required = false) @Nullable String cursor) {
+        Paging paging = Paging.asked(limit, DEFAULT_LIMIT, cursor);
+        // The cursor is the lowest name after the last one, because a group's name may be empty.
+        List<QueueGroups.Group> found = queues.groups(name, paging.after(), search, paging.limit() + 1);
+        Paging.Page<QueueGroups.Group> page = paging.select(found, group -> group.group() + '\0', false);
+        return PluginApi.json(new QueueGroups(page.items(), page.meta(List.of())));
     }
 
     @DeleteMapping({QUEUE, QUEUE_TOO})

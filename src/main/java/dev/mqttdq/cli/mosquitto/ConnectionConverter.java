@@ -308,7 +308,9 @@ final class ConnectionConverter {
         use("cleansession").filter(Directive::isTrue).ifPresent(option -> remote.put("session_expiry_s", 0));
     }
 
-    /** mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that. */
+    /**
+     * mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that.
+     */
     private void convertOlderSubscriberVersion(Directive option) {
         if (bidirectional) {
             remote.put("proto_ver", "v5");

@@ -1,7 +1,9 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.key.KeyExpression;
+import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
@@ -22,16 +24,24 @@ import org.springframework.boot.context.properties.bind.Name;
  *     default is {@code message.from}.
  * @param priorityExpression Expression for a message's priority, 0 to 9. Higher priorities are dispatched first. The
  *     default priority is 0.
+ * @param groupLevels Number of leading topic levels that form a message's group. One message per group is in flight at
+ *     a time. 0 disables groups.
  * @param retention Messages older than this are dropped.
  * @param dispatchStrategy How to choose among consumers with free capacity.
  * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
  *     for clients that select a callback by topic.
- * @param maxMessages Maximum number of messages, or {@code infinity}. At the limit, the oldest are dropped.
- * @param maxMessageBytes Maximum total size of messages, or {@code infinity}. At the limit, the oldest are dropped.
+ * @param maxMessages Maximum number of messages, or {@code infinity}. See {@code when_full}.
+ * @param maxMessageBytes Maximum total size of messages, or {@code infinity}. See {@code when_full}.
+ * @param maxGroupMessages Maximum number of messages per group, or {@code infinity}. At the limit, that group's oldest
+ *     are dropped.
+ * @param whenFull At a limit, {@code drop_oldest} drops the oldest messages. {@code wait} makes publishers wait, and
+ *     requires {@code source = listener}.
  * @param consumerMaxInflight Maximum unacknowledged messages per consumer, capped by its Receive Maximum.
  * @param redispatchInterval Delay before a rejected message is retried if no other consumer is available. Doubles up to
  *     30 s.
- * @param ackTimeout Time after which an unacknowledged message is redelivered. 0 disables the timeout.
+ * @param ackTimeout Time for one message, from when it is its consumer's oldest. It is then redelivered. 0 disables the
+ *     timeout.
+ * @param unsubscribeGrace Time for which a consumer that has unsubscribed may still acknowledge its messages.
  * @param maxDeliveries Failed attempts before a message is dead-lettered. -1 means unlimited.
  * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this
  *     queue.
@@ -54,6 +64,7 @@ public record MessageQueueSettings(
         @Name("is_lastvalue") @DefaultValue("true") boolean lastValue,
         @DefaultValue("message.topic") @Nullable KeyExpression keyExpression,
         @Nullable KeyExpression priorityExpression,
+        @Quiet @DefaultValue("0") @Min(0) @Max(128) int groupLevels,
 
         @Name("data_retention_period") @DefaultValue("7d") @Min(1)
         Duration retention,
@@ -67,9 +78,15 @@ public record MessageQueueSettings(
         @Name("limits.max_message_bytes") @DefaultValue("infinity")
         long maxMessageBytes,
 
+        @Quiet @Name("limits.max_group_message_count") @DefaultValue("infinity")
+        long maxGroupMessages,
+
+        @Quiet @DefaultValue("drop_oldest") StorageSettings.WhenFull whenFull,
+
         @DefaultValue("10") @Min(1) @Max(65_535) int consumerMaxInflight,
         @DefaultValue("100ms") @Min(1) Duration redispatchInterval,
         @DefaultValue("0") @Min(0) Duration ackTimeout,
+        @Quiet @DefaultValue("0") @Min(0) Duration unsubscribeGrace,
 
         @DefaultValue("-1")
         @Min(-1)
@@ -130,6 +147,19 @@ public record MessageQueueSettings(
         return key == null
                 ? this
                 : Records.copy(MessageQueueSettings.class, this, Map.of("lastValue", true, "keyExpression", key));
+    }
+
+    public boolean hasGroups() {
+        return groupLevels > 0;
+    }
+
+    /** The group of a message with this topic; null if the queue has no groups. */
+    public @Nullable String groupOf(String topic) {
+        return hasGroups() ? MessageGroups.of(topic, groupLevels) : null;
+    }
+
+    public boolean waitsWhenFull() {
+        return whenFull == StorageSettings.WhenFull.WAIT;
     }
 
     public String sourceName() {

@@ -12,11 +12,16 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** The rules for the listener as a source, and for the sources of message queues. */
 public final class SourceRules {
+
+    private static final String WAIT_NEEDS_LISTENER =
+            "can be wait only with source = listener, because a broker drops the messages that wait too long";
 
     private SourceRules() {}
 
@@ -41,13 +46,19 @@ public final class SourceRules {
             problem(configuration, queue, true).ifPresent(rule -> findings.refuse(path + ".source", rule));
             if (configuration.isListener(queue.sourceName())) {
                 checkListener(configuration, path, List.of(queue.topicFilter()), findings);
+                if (queue.waitsWhenFull()) {
+                    warnOfSharedTopics(
+                            configuration, path, "when_full", new TopicFilters(List.of(queue.topicFilter())), findings);
+                }
             }
+            conflicts(configuration, queue).forEach((key, rule) -> findings.refuse(path + "." + key, rule));
         });
         MessageQueueSettings template =
                 configuration.queues().options().autoCreate().settings("", new TopicFilter("#"));
         if (template != null) {
             String path = "queues.auto_create." + (template.lastValue() ? "lastvalue" : "regular");
             problem(configuration, template, false).ifPresent(rule -> findings.refuse(path + ".source", rule));
+            conflicts(configuration, template).forEach((key, rule) -> findings.refuse(path + "." + key, rule));
         }
     }
 
@@ -57,9 +68,7 @@ public final class SourceRules {
         }
         String key = "bridges." + bridge.name() + ".queue.when_full";
         if (!bridge.source().isListener()) {
-            findings.refuse(
-                    key,
-                    "can be wait only with source = listener, because a broker drops the messages that wait too long");
+            findings.refuse(key, WAIT_NEEDS_LISTENER);
         } else if (bridge.unbatch()) {
             findings.refuse(
                     key, "cannot be wait with unbatch = true, because one full partition would stop all senders");
@@ -67,18 +76,49 @@ public final class SourceRules {
             findings.refuse(
                     key, "cannot be wait with queue.keep = latest, because a new value could not replace the old one");
         } else if (bridge.enable()) {
-            Stream<String> bridges = configuration.listenerBridges().stream()
-                    .filter(other -> !other.name().equals(bridge.name())
-                            && other.filterTopic().overlaps(bridge.filterTopic()))
-                    .map(other -> "bridges." + other.name());
-            Stream<String> queues = configuration.queues().declared().values().stream()
-                    .filter(queue -> configuration.isListener(queue.sourceName())
-                            && new TopicFilters(List.of(queue.topicFilter())).overlaps(bridge.filterTopic()))
-                    .map(queue -> SettingsTree.item("queues.declare", queue.name()));
-            Stream.concat(bridges, queues)
-                    .forEach(other -> findings.warn(key + " is wait, so a full queue also stops " + other
-                            + ", which has topics in common with it; remove the setting if that must keep receiving"));
+            warnOfSharedTopics(
+                    configuration, "bridges." + bridge.name(), "queue.when_full", bridge.filterTopic(), findings);
         }
+    }
+
+    private static void warnOfSharedTopics(
+            Configuration configuration, String path, String key, TopicFilters filters, Findings findings) {
+        Stream<String> bridges = configuration.listenerBridges().stream()
+                .filter(bridge -> bridge.filterTopic().overlaps(filters))
+                .map(bridge -> "bridges." + bridge.name());
+        Stream<String> queues = configuration.queues().declared().values().stream()
+                .filter(queue -> configuration.isListener(queue.sourceName())
+                        && new TopicFilters(List.of(queue.topicFilter())).overlaps(filters))
+                .map(queue -> SettingsTree.item("queues.declare", queue.name()));
+        Stream.concat(bridges, queues)
+                .filter(other -> !other.equals(path))
+                .forEach(other -> findings.warn(path + "." + key + " is wait, so a full queue also stops " + other
+                        + ", which has topics in common with it; remove the setting if that must keep receiving"));
+    }
+
+    /** The rules that a queue breaks by a combination of settings, by key. */
+    public static Map<String, String> conflicts(Configuration configuration, MessageQueueSettings queue) {
+        Map<String, String> broken = new TreeMap<>();
+        if (queue.hasGroups() && queue.priorityExpression() != null) {
+            broken.put(
+                    "priority_expression",
+                    "cannot be set with group_levels, because a priority would break the order of a group; use a second queue for urgent messages");
+        }
+        if (!queue.waitsWhenFull()) {
+            return broken;
+        }
+        if (!configuration.isListener(queue.sourceName())) {
+            broken.put("when_full", WAIT_NEEDS_LISTENER);
+        } else if (queue.lastValue()) {
+            broken.put(
+                    "when_full",
+                    "cannot be wait with is_lastvalue = true, because a new value could not replace the old one");
+        } else if (queue.maxGroupMessages() < Long.MAX_VALUE) {
+            broken.put(
+                    "when_full",
+                    "cannot be wait with limits.max_group_message_count, because one full group would stop the publishers of all");
+        }
+        return broken;
     }
 
     private static void checkListener(

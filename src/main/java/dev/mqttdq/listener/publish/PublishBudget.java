@@ -41,13 +41,15 @@ public final class PublishBudget {
     private final Pool small;
     private final Pool large;
     private final Pool wills;
+    private long freeReadAheadBytes;
 
-    /** @param totalBytes the limit for publishes; wills get as much again */
+    /** @param totalBytes the limit for publishes; wills get as much again, and {@link ReadAhead} half */
     public PublishBudget(long totalBytes, int smallPacketBytes) {
         this.smallPacketBytes = smallPacketBytes;
         small = new Pool(totalBytes / 3, false);
         large = new Pool(totalBytes - totalBytes / 3, true);
         wills = new Pool(totalBytes, false);
+        freeReadAheadBytes = totalBytes / 2;
     }
 
     /**
@@ -75,6 +77,12 @@ public final class PublishBudget {
         Reservation reservation = new Reservation(lane.share(this), route, bytes, 0, () -> {});
         reservation.hold(bytes);
         return reservation;
+    }
+
+    /** Adds to the buffers of all {@link ReadAhead}s, or frees some. Returns whether there is room for more. */
+    boolean chargeReadAhead(long bytes) {
+        freeReadAheadBytes -= bytes;
+        return freeReadAheadBytes > 0;
     }
 
     public long usedBytes() {

@@ -33,6 +33,11 @@ public final class PacketFramer extends ByteToMessageDecoder {
          * nothing is read until {@link PacketFramer#resume}.
          */
         boolean reserve(PublishHeader publish, int bytes);
+
+        /** Whether to read on during a pause, to find PUBACKs. Only they are passed on. */
+        default boolean readsAhead() {
+            return false;
+        }
     }
 
     private static final int CHUNK_BYTES = 16 << 10;
@@ -50,6 +55,9 @@ public final class PacketFramer extends ByteToMessageDecoder {
 
     private int largeHeaderBytes;
     private long largeBytesRead;
+    /** The length of the unread packets whose PUBACKs have been passed on already. */
+    private long scannedBytes;
+
     private boolean begun;
     private boolean held;
     private boolean paused;
@@ -69,7 +77,7 @@ public final class PacketFramer extends ByteToMessageDecoder {
         return new ChannelOutboundHandlerAdapter() {
             @Override
             public void read(ChannelHandlerContext ctx) {
-                if (!paused) {
+                if (wantsInput()) {
                     ctx.read();
                 }
             }
@@ -131,17 +139,84 @@ public final class PacketFramer extends ByteToMessageDecoder {
         } catch (Exception e) {
             ctx.fireExceptionCaught(e);
         }
-        ctx.channel().config().setAutoRead(!paused);
+        ctx.channel().config().setAutoRead(wantsInput());
     }
 
     private void pause(ChannelHandlerContext ctx) {
         context = ctx;
         paused = true;
-        ctx.channel().config().setAutoRead(false);
+        if (gate != null && gate.readsAhead()) {
+            passAcknowledgements(ctx, internalBuffer());
+        }
+        ctx.channel().config().setAutoRead(wantsInput());
+    }
+
+    private boolean wantsInput() {
+        return !paused || gate != null && gate.readsAhead();
+    }
+
+    /** The bytes that have been read from the socket and not passed on. */
+    public int bufferedBytes() {
+        return actualReadableBytes();
+    }
+
+    /** Passes on the PUBACKs behind the waiting PUBLISH. An invalid packet is refused when its turn comes. */
+    private void passAcknowledgements(ChannelHandlerContext ctx, ByteBuf in) {
+        if (large != null && publish != null) {
+            scannedBytes = Math.max(scannedBytes, publish.packetBytes() - (long) large.size() * CHUNK_BYTES);
+        }
+        while (scannedBytes < in.readableBytes() && !discarding) {
+            int start = in.readerIndex() + (int) scannedBytes;
+            int headerBytes = headerBytes(in, start);
+            if (headerBytes <= 0) {
+                return;
+            }
+            int length = remainingLength(in, start, headerBytes);
+            if (in.getUnsignedByte(start) >> 4 == MqttMessageType.PUBACK.value()) {
+                if (length > smallBytes
+                        || start + headerBytes + length > in.writerIndex()
+                        || !isValid(in, start, headerBytes, length)) {
+                    return;
+                }
+                ctx.fireChannelRead(in.copy(start, headerBytes + length));
+            }
+            scannedBytes += headerBytes + length;
+        }
+    }
+
+    private boolean isValid(ByteBuf in, int start, int headerBytes, int length) {
+        try {
+            check.check(in.getUnsignedByte(start), in.slice(start + headerBytes, length));
+            return true;
+        } catch (PacketCheck.Refused refused) {
+            return false;
+        }
+    }
+
+    /** The size of a fixed header; 0 if it is incomplete, and -1 if it is too long. */
+    private static int headerBytes(ByteBuf in, int start) {
+        for (int i = 1; i <= 4; i++) {
+            if (start + i >= in.writerIndex()) {
+                return 0;
+            }
+            if (in.getByte(start + i) >= 0) {
+                return i + 1;
+            }
+        }
+        return -1;
+    }
+
+    private static int remainingLength(ByteBuf in, int start, int headerBytes) {
+        int length = 0;
+        for (int i = headerBytes - 1; i > 0; i--) {
+            length = length << 7 | in.getByte(start + i) & 0x7f;
+        }
+        return length;
     }
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+        int start = in.readerIndex();
         try {
             if (discarding) {
                 in.skipBytes(in.readableBytes());
@@ -159,6 +234,7 @@ public final class PacketFramer extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             out.add(MqttMessageFactory.newInvalidMessage(refused));
         }
+        scannedBytes = Math.max(0, scannedBytes - (in.readerIndex() - start));
     }
 
     private static boolean isType(ByteBuf in, MqttMessageType type) {
@@ -176,24 +252,23 @@ public final class PacketFramer extends ByteToMessageDecoder {
 
     private void frame(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) throws PacketCheck.Refused {
         int start = in.readerIndex();
-        int headerBytes = 1;
-        int length = 0;
-        int next = -1;
-        for (int shift = 0; next < 0 && shift < 28; shift += 7) {
-            if (headerBytes >= in.readableBytes()) {
-                return;
-            }
-            next = in.getByte(start + headerBytes++);
-            length |= (next & 0x7f) << shift;
+        int headerBytes = headerBytes(in, start);
+        if (headerBytes == 0) {
+            return;
         }
+        int length = remainingLength(in, start, headerBytes);
         int size = headerBytes + length;
+        if (scannedBytes > 0 && isType(in, MqttMessageType.PUBACK)) {
+            in.skipBytes(size);
+            return;
+        }
         boolean isLarge = length > smallBytes;
         Gate publishes = isType(in, MqttMessageType.PUBLISH) ? gate : null;
-        if (gate == null && (next < 0 || isLarge)) {
+        if (gate == null && (headerBytes < 0 || isLarge)) {
             leaveToCodec(in, out);
             return;
         }
-        if (next < 0) {
+        if (headerBytes < 0) {
             throw check.malformed("Remaining Length longer than four bytes (1.5.5)");
         }
         if (isLarge && publishes == null) {

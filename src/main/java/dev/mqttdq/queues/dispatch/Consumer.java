@@ -1,15 +1,14 @@
 package dev.mqttdq.queues.dispatch;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.store.StoredMessages.Place;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,64 +22,121 @@ import org.slf4j.LoggerFactory;
 public final class Consumer {
 
     /** The most messages to read from the disk at a time for one consumer. */
-    static final int MAX_AT_ONCE = 256;
+    static final int MAX_BATCH = 256;
 
     private static final Logger log = LoggerFactory.getLogger(Consumer.class);
 
+    private final QueueTopic topic;
+    private final String clientId;
     private @Nullable Subscriber subscriber;
 
-    private final String clientId;
+    /** Null if it receives nothing. */
+    private QueueTopic.@Nullable Target target;
 
-    /** The unacknowledged messages by offset, in the order of sending. */
-    private final Map<Long, Sent> unanswered = new LinkedHashMap<>();
+    /** In the order of sending. */
+    private final Set<Sent> inflight = new LinkedHashSet<>();
 
-    /**
-     * Messages whose acknowledgement has timed out. They were redelivered to others, but count against its window until
-     * it responds.
-     */
-    private final Set<Late> overdue = new HashSet<>();
+    /** Deliveries that have timed out, by their number. They count against the window until the client responds. */
+    private final TreeMap<Long, Sent> overdue = new TreeMap<>();
 
-    private int appetite = MAX_AT_ONCE;
-    private boolean refusing;
+    private long deliveries;
+    private long lastAnswered;
 
-    public Consumer(Subscriber subscriber) {
+    /** When the client could start on its oldest message in flight. */
+    private long startedAtNanos;
+
+    /** When the client last responded, or got a message while it was idle. */
+    private long progressedAtNanos;
+
+    private int batchSize = MAX_BATCH;
+    private boolean blocked;
+
+    /** Whether it has a message that must stay its only one. */
+    private boolean exclusive;
+
+    /** One delivery of a message. They are numbered from 1 for each consumer. */
+    record Sent(long number, DeliveryState message, long atNanos) {}
+
+    public Consumer(QueueTopic topic, Subscriber subscriber) {
+        this.topic = topic;
         this.subscriber = subscriber;
         clientId = subscriber.clientId();
     }
-
-    /** A message in flight: the number of its delivery attempt, and the loop's time when it was sent. */
-    record Sent(int attempt, long since) {}
-
-    private record Late(long offset, int attempt) {}
 
     String clientId() {
         return clientId;
     }
 
+    /** Decides what it reads under these settings. Returns false if its filter or the ACL allows nothing. */
+    boolean bind(MessageQueueSettings settings) {
+        Set<QueueTopic.Scope> allowed = subscriber == null ? Set.of() : subscriber.scopes();
+        target = topic.targetIn(settings)
+                .filter(found -> allowed.contains(found.scope()))
+                .orElse(null);
+        return target != null;
+    }
+
+    /** The only group that it reads; null if it reads the whole queue. */
+    @Nullable
+    String group() {
+        return target == null ? null : target.group();
+    }
+
     ConsumerView view(long now) {
-        Map.Entry<Long, Sent> first = oldest();
+        long oldestNanos =
+                inflight.isEmpty() ? 0 : now - inflight.iterator().next().atNanos();
         return new ConsumerView(
                 clientId,
-                unanswered.size(),
-                first == null
-                        ? 0
-                        : TimeUnit.NANOSECONDS.toMillis(now - first.getValue().since()),
-                unanswered.keySet().stream()
-                        .map(offset -> new Place(0, offset).toString())
+                inflight.size(),
+                TimeUnit.NANOSECONDS.toMillis(oldestNanos),
+                inflight.stream()
+                        .map(sent -> new Place(0, sent.message().offset).toString())
                         .toList());
     }
 
     /** How many more messages it is likely to accept. */
     int room(int window) {
-        return refusing ? 0 : Math.max(0, Math.min(appetite, window - unanswered.size() - overdue.size()));
+        if (blocked || exclusive) {
+            return 0;
+        }
+        return Math.max(0, Math.min(batchSize, window - inflight.size() - overdue.size()));
     }
 
     int inflight() {
-        return unanswered.size();
+        return inflight.size();
     }
 
-    /** Sends a message. A consumer that had no room restarts with small batches. */
-    Answer offer(Delivery delivery, long now, Runnable onCapacity) {
+    boolean isIdle() {
+        return inflight.isEmpty() && pendingOverdue().isEmpty();
+    }
+
+    /** The messages that have timed out, and that it may still be working on, because it has answered no later one. */
+    Collection<Sent> pendingOverdue() {
+        return overdue.isEmpty() ? List.of() : overdue.tailMap(lastAnswered).values();
+    }
+
+    /** Whether it has this message already, behind another one that has timed out. A copy would only run twice. */
+    boolean hasWaitingCopyOf(DeliveryState message) {
+        return isStuckBefore(message)
+                && pendingOverdue().stream().anyMatch(sent -> sent.message().equals(message));
+    }
+
+    /** Whether another message, which has timed out, may keep it from starting this one. */
+    boolean isStuckBefore(DeliveryState message) {
+        Collection<Sent> pending = pendingOverdue();
+        return !pending.isEmpty() && !pending.iterator().next().message().equals(message);
+    }
+
+    Sent nextDelivery(DeliveryState message, long now) {
+        return new Sent(++deliveries, message, now);
+    }
+
+    /**
+     * Sends a message. A consumer that had no room restarts with small batches.
+     *
+     * @param alone whether to send nothing else until the client responds
+     */
+    Answer offer(Sent sent, Delivery delivery, boolean alone, Runnable onCapacity) {
         Answer answer = Answer.NO_ROOM;
         try {
             if (subscriber != null) {
@@ -90,48 +146,85 @@ public final class Consumer {
             log.error("Cannot dispatch a message to {}; please report this bug", clientId, e);
         }
         if (answer == Answer.SENT) {
-            unanswered.put(delivery.offset(), new Sent(delivery.attempt(), now));
-            appetite = Math.min(2 * appetite, MAX_AT_ONCE);
+            if (isIdle()) {
+                progressedAtNanos = sent.atNanos();
+            }
+            if (inflight.isEmpty()) {
+                startedAtNanos = sent.atNanos();
+            }
+            inflight.add(sent);
+            exclusive = alone;
+            batchSize = Math.min(2 * batchSize, MAX_BATCH);
         } else if (answer == Answer.NO_ROOM) {
-            refusing = true;
-            appetite = 1;
+            blocked = true;
+            batchSize = 1;
         }
         return answer;
     }
 
-    /** It has room again. */
-    void ready() {
-        refusing = false;
+    /** Its connection has room again. */
+    void unblock() {
+        blocked = false;
     }
 
-    /** Removes an acknowledged or rejected message; returns false if that attempt is no longer in flight. */
-    boolean answered(long offset, int attempt) {
-        overdue.remove(new Late(offset, attempt));
-        Sent sent = unanswered.get(offset);
-        return sent != null && sent.attempt() == attempt && unanswered.remove(offset, sent);
+    /** Removes an acknowledged or rejected delivery; returns false if it was not in flight. */
+    boolean answered(Sent sent, long now) {
+        boolean wasOldest = !inflight.isEmpty() && inflight.iterator().next().equals(sent);
+        if (!inflight.remove(sent)) {
+            return false;
+        }
+        exclusive = false;
+        progressed(sent, wasOldest, now);
+        return true;
     }
 
-    /** Returns the consumer's oldest message in flight; null if there is none. */
-    Map.@Nullable Entry<Long, Sent> oldest() {
-        return unanswered.isEmpty() ? null : unanswered.entrySet().iterator().next();
+    /** Like {@link #answered}, for a delivery that has timed out. */
+    boolean answeredLate(Sent sent, long now) {
+        if (overdue.remove(sent.number()) == null) {
+            return false;
+        }
+        progressed(sent, true, now);
+        return true;
     }
 
-    /** Removes a message whose acknowledgement has timed out, and returns its attempt. */
-    int expired(long offset) {
-        int attempt = Objects.requireNonNull(unanswered.remove(offset)).attempt();
-        overdue.add(new Late(offset, attempt));
-        return attempt;
+    private void progressed(Sent sent, boolean startsNext, long now) {
+        lastAnswered = Math.max(lastAnswered, sent.number());
+        progressedAtNanos = now;
+        if (startsNext) {
+            startedAtNanos = now;
+        }
+    }
+
+    /** How long it has been able to work on its oldest message in flight; 0 if it has none. */
+    long workingNanos(long now) {
+        return inflight.isEmpty() ? 0 : now - startedAtNanos;
+    }
+
+    /** How long it has been on one message, even if that has timed out. */
+    long stalledNanos(long now) {
+        return pendingOverdue().isEmpty() ? workingNanos(now) : now - progressedAtNanos;
+    }
+
+    /** Makes all messages in flight overdue, and returns them, the oldest first. */
+    List<DeliveryState> timeOut() {
+        inflight.forEach(sent -> overdue.put(sent.number(), sent));
+        return takeInflight();
     }
 
     /**
-     * Removes all messages in flight, and returns their attempts by offset. It also releases the subscriber and its
+     * Removes all messages in flight, and returns them, the oldest first. It also releases the subscriber and its
      * connection, because the history of a rejected message may reference this consumer for long.
      */
-    SortedMap<Long, Integer> abandon() {
+    List<DeliveryState> abandon() {
         subscriber = null;
-        SortedMap<Long, Integer> all = new TreeMap<>();
-        unanswered.forEach((offset, sent) -> all.put(offset, sent.attempt()));
-        unanswered.clear();
+        overdue.clear();
+        return takeInflight();
+    }
+
+    private List<DeliveryState> takeInflight() {
+        List<DeliveryState> all = inflight.stream().map(Sent::message).toList();
+        inflight.clear();
+        exclusive = false;
         return all;
     }
 }

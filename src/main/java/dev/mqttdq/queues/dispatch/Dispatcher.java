@@ -4,61 +4,39 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.dispatch.DeliveryHistory.DeliveryState;
-import dev.mqttdq.queues.dispatch.DeliveryHistory.Failures;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
-import java.time.Duration;
 import java.time.InstantSource;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * Delivers each message of a queue to one consumer at a time, until one acknowledges it.
+ * Reads a queue's messages from the store, and sends each to one consumer at a time. {@link Redelivery} decides what
+ * follows a delivery.
  *
  * <p>It reads only as many messages as the consumers have room for, and returns any that no consumer accepts to the
  * store at once. Only the offset of a message in flight is kept; each further attempt reads it again.
  *
- * <p>Messages keep their stored order if one consumer acknowledges all of them. A rejected message is offered to each
- * other consumer with room, then delayed, and then alternates with new messages. It therefore blocks no others unless
- * {@link #MAX_HELD} are delayed. A message that is too large for every client is delayed in the same way, which does
- * not count as an attempt.
- *
- * <p>A message is duplicated if its consumer disconnects without acknowledging it, or the process ends before the
- * settlement is durable. It is dropped when it expires, and dead-lettered after {@code max_deliveries} failures. A
- * failure is a rejection, or a disconnect while it was the consumer's oldest message; prefetched messages do not count.
- * Failures are counted in memory only. A hung consumer delays the counting of other consumers' failures only briefly.
+ * <p>Messages keep their stored order if one consumer acknowledges all of them. With groups, the store dispatches one
+ * message of a group at a time, so each group keeps its order among any consumers. A message is duplicated if its
+ * consumer disconnects or times out, or if the process ends before the settlement is durable.
  *
  * <p>It is running or {@linkplain #pause paused}. Confined to the queue's loop.
  */
 public final class Dispatcher {
-
-    /** The maximum number of messages that are delayed after a rejection, or for their size. */
-    static final int MAX_HELD = 10_000;
-
-    /** The delay for a message that is too large for every consumer. A new consumer is offered it at once. */
-    private static final Duration TOO_LARGE_DELAY = Duration.ofSeconds(10);
-
-    /** The maximum retry delay, unless {@code redispatch_interval} is longer. */
-    private static final Duration MAX_BACK_OFF = Duration.ofSeconds(30);
-
-    /** After this delay, failures count even if another consumer has not had room to try the message. */
-    private static final Duration MAX_WAIT_FOR_OTHERS = Duration.ofSeconds(10);
 
     private static final long BATCH_BYTES = 4L << 20;
 
@@ -66,25 +44,29 @@ public final class Dispatcher {
     private final Context context;
     private final Counters counters;
     private final TaskLoop loop;
-    private final Set<Consumer> consumers = new LinkedHashSet<>();
-    private final DeliveryHistory history = new DeliveryHistory();
-    private final ReadyConsumers ready;
+    private final Consumers consumers;
+    private final Redelivery redelivery;
+    private final ConsumerWatch watch;
+
+    /** The consumers that have unsubscribed and may still acknowledge, with the timers of their grace periods. */
+    private final Map<Consumer, Future<?>> leaving = new LinkedHashMap<>();
+
     private MessageQueueSettings settings;
     private boolean polling;
+    private boolean pollingGroups;
     private boolean paused;
-    /** The timer for {@code ack_timeout}; null while nothing is in flight. */
-    private @Nullable Future<?> ackTimer;
-
     private Runnable onDrained = () -> {};
-    private Future<?> retryTimer = CompletableFuture.completedFuture(null);
 
     /** The queue's counters since the start of the process. Any thread may read them. */
     public static final class Counters {
-
         public final LongAdder delivered = new LongAdder();
         public final LongAdder rejected = new LongAdder();
         public final AtomicInteger consumers = new AtomicInteger();
+        public final AtomicInteger silent = new AtomicInteger();
         public final AtomicInteger inflight = new AtomicInteger();
+
+        /** The current stalls and retries. */
+        public volatile List<QueueFinding> findings = List.of();
     }
 
     /**
@@ -106,330 +88,240 @@ public final class Dispatcher {
         this.context = context;
         this.counters = counters;
         loop = context.loop();
-        ready = new ReadyConsumers(settings, context.random());
+        consumers = new Consumers(settings, store, context.random());
+        redelivery = new Redelivery(settings, store, context, consumers, this::proceed);
+        watch = new ConsumerWatch(loop, redelivery, counters, this::timedOut);
+        watch.setTimeout(settings.ackTimeout());
     }
 
     /** Applies new settings from the next message on. */
     public void reconfigure(MessageQueueSettings next) {
         settings = next;
-        ready.reconfigure(next, consumers);
-        if (ackTimer != null) {
-            // The new timeout may be shorter.
-            ackTimer.cancel(false);
-            ackTimer = null;
-        }
-        checkAckTimeouts();
-        replenish();
+        consumers.reconfigure(next);
+        redelivery.reconfigure(next);
+        watch.setTimeout(next.ackTimeout());
+        countConsumers();
+        proceed();
     }
 
     public void attach(Consumer consumer) {
         consumers.add(consumer);
-        counters.consumers.set(consumers.size());
-        checkCapacity(consumer);
+        countConsumers();
+        capacityChanged(consumer);
+    }
+
+    /** Applies a change of what the ACL allows the consumer. */
+    public void rebind(Consumer consumer) {
+        consumers.rebind(consumer);
+        countConsumers();
+        capacityChanged(consumer);
+    }
+
+    /** Sends the consumer no more, and detaches it when it has finished or {@code unsubscribe_grace} has passed. */
+    public void unsubscribe(Consumer consumer) {
+        if (!consumers.remove(consumer)) {
+            return;
+        }
+        countConsumers();
+        if (settings.unsubscribeGrace().isZero() || consumer.isIdle()) {
+            detach(consumer);
+        } else {
+            leaving.put(consumer, loop.schedule(settings.unsubscribeGrace(), () -> detach(consumer)));
+        }
     }
 
     /** Removes a consumer, whose messages in flight are redelivered to others. */
     public void detach(Consumer consumer) {
-        if (!consumers.remove(consumer)) {
-            return;
+        Future<?> graceTimer = leaving.remove(consumer);
+        if (graceTimer != null) {
+            graceTimer.cancel(false);
         }
-        counters.consumers.set(consumers.size());
-        ready.remove(consumer);
-        Map.Entry<Long, Consumer.Sent> oldest = consumer.oldest();
-        SortedMap<Long, Integer> abandoned = consumer.abandon();
-        counters.inflight.addAndGet(-abandoned.size());
-        abandoned.forEach((offset, attempt) -> {
-            if (oldest != null && offset.equals(oldest.getKey())) {
-                lost(consumer, offset, attempt);
-            } else {
-                // A prefetched message has not failed.
-                history.remember(DeliveryState.dueToAnyone(
-                        offset, attempt, history.of(offset, 0).failures()));
-                store.release(offset);
-            }
-        });
-        notifyIfDrained();
-        replenish();
-    }
-
-    /**
-     * Requeues a disconnected consumer's oldest message, which may have crashed it. The message keeps its position the
-     * first time, and is delayed afterwards so that it blocks no others.
-     */
-    private void lost(Consumer consumer, long offset, int attempt) {
-        DeliveryState failed = failed(consumer, offset, attempt);
-        if (deadLetterIfExhausted(failed, consumer.clientId() + " disconnected without acknowledging it")) {
-            return;
-        }
-        Failures failures = failed.failures();
-        if (failures.waits() == 0 || ready.hasRoom(Set.of())) {
-            history.remember(DeliveryState.dueToAnyone(offset, attempt, failures.waited()));
-            store.release(offset);
+        boolean hadOverdue = !consumer.pendingOverdue().isEmpty();
+        List<DeliveryState> messages = consumer.abandon();
+        counters.inflight.addAndGet(-messages.size());
+        if (consumers.remove(consumer)) {
+            countConsumers();
+            redelivery.disconnected(consumer, messages, messages.size() == 1 && !hadOverdue);
         } else {
-            DeliveryState held = failed.heldUntil(loop.nanoTime() + backOff(failures.waits() - 1));
-            history.remember(held);
-            hold(held);
+            redelivery.unsubscribed(messages);
         }
+        proceed();
     }
 
-    private DeliveryState failed(Consumer consumer, long offset, int attempt) {
-        DeliveryState before = history.of(offset, 0);
-        int waits = before.failures().waits();
-        boolean waitedForOthers = waits > 0 && backOff(waits - 1) >= MAX_WAIT_FOR_OTHERS.toNanos();
-        List<Consumer> others = waitedForOthers
-                ? List.of()
-                : consumers.stream()
-                        .filter(other -> !before.excluded().contains(other))
-                        .toList();
-        return before.failed(attempt, before.failures().by(consumer.clientId(), others));
+    /** Detaches all consumers because the queue stops, which is no failure of their messages. */
+    public void close() {
+        paused = true;
+        List.copyOf(consumers.receiving()).forEach(this::unsubscribe);
+        List.copyOf(leaving.keySet()).forEach(this::detach);
+        counters.findings = List.of();
     }
 
-    private void answered(Consumer consumer, long offset, int attempt, boolean consumed) {
-        if (consumer.answered(offset, attempt)) {
-            counters.inflight.decrementAndGet();
-            if (consumed) {
-                settle(offset, Settlement.PUBLISHED);
-            } else {
-                counters.rejected.increment();
-                refused(consumer, failed(consumer, offset, attempt), "rejected it");
-            }
-        }
-        checkCapacity(consumer);
-    }
-
-    /** Offers the message to the other consumers, and later to all again. */
-    private void refused(Consumer consumer, DeliveryState known, String why) {
-        if (deadLetterIfExhausted(known, consumer.clientId() + " " + why)) {
-            return;
-        }
-        long until = loop.nanoTime() + backOff(known.failures().waits());
-        DeliveryState before = known.notFor(consumer, consumers, until);
-        history.remember(before);
-        if (ready.hasRoom(before.excluded())) {
-            store.release(before.offset());
-        } else {
-            hold(before);
-        }
-    }
-
-    private long backOff(int waits) {
-        long interval = settings.redispatchInterval().toNanos();
-        long longest = MAX_BACK_OFF.toNanos();
-        return interval >= longest ? interval : Math.min(longest, interval << Math.min(waits, 20));
-    }
-
-    /**
-     * Redelivers messages that exceeded {@code ack_timeout}, and schedules the next check. Only a consumer's oldest
-     * message counts as failed, because it may not have started on the others.
-     */
-    private void checkAckTimeouts() {
-        long timeout = settings.ackTimeout().toNanos();
-        if (timeout == 0 || ackTimer != null) {
-            return;
-        }
-        long now = loop.nanoTime();
-        long next = Long.MAX_VALUE;
-        for (Consumer consumer : List.copyOf(consumers)) {
-            boolean first = true;
-            Map.Entry<Long, Consumer.Sent> oldest = consumer.oldest();
-            while (oldest != null && oldest.getValue().since() + timeout - now <= 0) {
-                long offset = oldest.getKey();
-                int attempt = consumer.expired(offset);
-                counters.inflight.decrementAndGet();
-                DeliveryState before = history.of(offset, 0);
-                refused(
-                        consumer,
-                        first ? failed(consumer, offset, attempt) : before.failed(attempt, before.failures()),
-                        "did not acknowledge it in time");
-                first = false;
-                oldest = consumer.oldest();
-            }
-            if (oldest != null) {
-                next = Math.min(next, oldest.getValue().since() + timeout - now);
-            }
-        }
-        if (next < Long.MAX_VALUE) {
-            ackTimer = loop.schedule(Duration.ofNanos(next), () -> {
-                ackTimer = null;
-                checkAckTimeouts();
-                notifyIfDrained();
-                replenish();
-            });
-        }
-    }
-
-    void ready(Consumer consumer) {
-        consumer.ready();
-        checkCapacity(consumer);
+    private void countConsumers() {
+        counters.consumers.set(consumers.receiving().size());
+        counters.silent.set(consumers.silent());
     }
 
     /** Stops dispatching, and runs the callback once no message is in flight. */
     public void pause(Runnable whenDrained) {
         onDrained = whenDrained;
         paused = true;
-        notifyIfDrained();
+        proceed();
     }
 
     public void resume() {
         paused = false;
         onDrained = () -> {};
-        replenish();
+        proceed();
     }
 
     public List<ConsumerView> consumers() {
-        return consumers.stream()
+        return Stream.concat(consumers.receiving().stream(), leaving.keySet().stream())
                 .map(consumer -> consumer.view(loop.nanoTime()))
                 .toList();
     }
 
-    private void notifyIfDrained() {
-        if (paused && counters.inflight.get() == 0) {
-            onDrained.run();
+    /** The number of consumers that read a group, including those of the whole queue. */
+    public int consumersOf(String group) {
+        return (int) consumers.of(group).count();
+    }
+
+    private void answered(Consumer consumer, Consumer.Sent sent, boolean consumed) {
+        long now = loop.nanoTime();
+        if (consumer.answered(sent, now)) {
+            counters.inflight.decrementAndGet();
+            if (consumed) {
+                redelivery.settle(sent.message().offset, Settlement.PUBLISHED);
+            } else {
+                counters.rejected.increment();
+                redelivery.rejected(consumer, sent.message());
+            }
+        } else if (consumer.answeredLate(sent, now) && consumed) {
+            redelivery.acknowledgedLate(sent.message().offset);
+        }
+        if (leaving.containsKey(consumer) && consumer.isIdle()) {
+            detach(consumer);
+        } else {
+            capacityChanged(consumer);
         }
     }
 
-    private void checkCapacity(Consumer consumer) {
-        if (!consumers.contains(consumer)) {
-            return;
-        }
-        ready.update(consumer);
-        history.takeFor(consumer, ready.room(consumer)).forEach(store::release);
-        notifyIfDrained();
-        replenish();
+    private void timedOut(Consumer consumer) {
+        List<DeliveryState> messages = consumer.timeOut();
+        counters.inflight.addAndGet(-messages.size());
+        redelivery.timedOut(consumer, messages);
+        capacityChanged(consumer);
     }
 
-    private void replenish() {
-        if (polling || paused || history.held() >= MAX_HELD) {
+    void unblock(Consumer consumer) {
+        consumer.unblock();
+        capacityChanged(consumer);
+    }
+
+    private void capacityChanged(Consumer consumer) {
+        consumers.update(consumer);
+        redelivery.releaseFor(consumer);
+        proceed();
+    }
+
+    /** Requests more messages from the store, or completes a pause. */
+    private void proceed() {
+        if (paused) {
+            if (counters.inflight.get() == 0) {
+                onDrained.run();
+            }
             return;
         }
-        int room = ready.room(Consumer.MAX_AT_ONCE);
+        if (!pollingGroups && consumers.anyReadsOneGroup()) {
+            pollingGroups = true;
+            store.pollGroups(
+                    Consumer.MAX_BATCH,
+                    BATCH_BYTES,
+                    batch -> loop.execute(() -> {
+                        pollingGroups = false;
+                        dispatch(batch);
+                    }));
+        }
+        if (polling || redelivery.isFull()) {
+            return;
+        }
+        int room = consumers.room(Consumer.MAX_BATCH);
         if (room > 0) {
             polling = true;
-            store.poll(room, BATCH_BYTES, batch -> loop.execute(() -> arrived(batch)));
+            store.poll(
+                    room,
+                    BATCH_BYTES,
+                    batch -> loop.execute(() -> {
+                        polling = false;
+                        dispatch(batch);
+                    }));
         }
     }
 
-    private void arrived(List<StoredMessage> batch) {
-        polling = false;
+    private void dispatch(List<StoredMessage> batch) {
+        if (paused) {
+            batch.forEach(stored -> store.release(stored.offset()));
+            return;
+        }
         context.sent().advance(batch, context.wallClock().millis());
         batch.forEach(this::dispatch);
-        replenish();
+        proceed();
     }
 
     private void dispatch(StoredMessage stored) {
-        long offset = stored.offset();
-        // A message that may have been delivered before a restart starts with one attempt.
-        DeliveryState before = history.of(offset, context.sent().mayHaveDelivered(stored) ? 1 : 0);
-        if (paused) {
-            store.release(offset);
+        DeliveryState state = redelivery.stateOf(stored);
+        if (redelivery.finishIfDone(state, "max_deliveries was lowered")) {
             return;
         }
-        if (deadLetterIfExhausted(before, "max_deliveries was lowered")) {
-            return;
+        InstantSource clock = context.wallClock();
+        Optional<BridgeMessage> message = stored.message().correctedBy(clock).unexpired(clock.millis());
+        if (message.isPresent()) {
+            offer(
+                    state,
+                    context.queueId() + "-" + context.sent().messageId(stored.offset(), stored.message()),
+                    message.get());
+        } else if (stored.message().isExpiredByClockStep(clock)) {
+            redelivery.deadLetter(stored, DropReason.CLOCK_STEP, 0, DeadLetter.CLOCK_STEP_DETAIL);
+        } else {
+            redelivery.settle(stored.offset(), Settlement.dropped(DropReason.EXPIRED));
         }
-        long now = context.wallClock().millis();
-        Optional<BridgeMessage> message =
-                stored.message().correctedBy(context.wallClock()).unexpired(now);
-        if (message.isEmpty() && stored.message().isExpiredByClockStep(context.wallClock())) {
-            DeadLetter letter =
-                    new DeadLetter(stored.message(), DropReason.CLOCK_STEP, 0, DeadLetter.CLOCK_STEP_DETAIL, now);
-            context.deadLetters()
-                    .accept(letter, () -> loop.execute(() -> settle(offset, Settlement.dropped(letter.reason()))));
-            return;
-        }
-        if (message.isEmpty()) {
-            settle(offset, Settlement.dropped(DropReason.EXPIRED));
-            return;
-        }
-        offer(before, message.get());
     }
 
-    /**
-     * Offers a message to each consumer with room. If none accepts it, it is delayed, or stays on disk until one has
-     * room.
-     */
-    private void offer(DeliveryState known, BridgeMessage message) {
-        DeliveryState before = known;
-        long offset = before.offset();
+    /** Offers a message to each suitable consumer with room, until one accepts it. */
+    private void offer(DeliveryState state, String id, BridgeMessage message) {
         Consumer consumer;
-        while ((consumer = ready.next(before.excluded())) != null) {
-            switch (offerTo(offset, message, before.attempts() + 1, consumer)) {
+        while ((consumer = consumers.next(state.group, state.suitable())) != null) {
+            if (state.attempts > 0 && consumer.hasWaitingCopyOf(state)) {
+                redelivery.skip(consumer, state);
+                continue;
+            }
+            watch.watch(consumer);
+            switch (offerTo(consumer, state, id, message)) {
                 case SENT -> {
+                    state.attempts++;
+                    state.awaitsIdleConsumer = false;
                     counters.delivered.increment();
                     counters.inflight.incrementAndGet();
-                    ready.served(consumer);
-                    checkAckTimeouts();
+                    consumers.served(consumer);
                     return;
                 }
-                case NO_ROOM -> ready.update(consumer);
-                case TOO_LARGE, OWN_MESSAGE -> {
-                    // This is no attempt, and must not postpone the retry for consumers that rejected it.
-                    long wait = Math.max(
-                            TOO_LARGE_DELAY.toNanos(),
-                            settings.redispatchInterval().toNanos());
-                    long until = before.excluded().isEmpty() ? loop.nanoTime() + wait : before.until();
-                    before = before.notFor(consumer, consumers, until);
-                    history.remember(before);
-                }
+                case NO_ROOM -> consumers.update(consumer);
+                case TOO_LARGE -> redelivery.tooLarge(consumer, state);
+                case OWN_MESSAGE -> redelivery.skip(consumer, state);
             }
         }
-        if (ready.hasRoom(Set.of())) {
-            hold(before);
-        } else {
-            store.release(offset);
-        }
+        redelivery.notAccepted(state);
     }
 
-    private Answer offerTo(long offset, BridgeMessage message, int attempt, Consumer consumer) {
-        return consumer.offer(
-                new Delivery(
-                        offset,
-                        context.queueId() + "-" + context.sent().messageId(offset, message),
-                        settings.topicForm(),
-                        message,
-                        attempt,
-                        consumed -> loop.execute(() -> answered(consumer, offset, attempt, consumed))),
-                loop.nanoTime(),
-                () -> loop.execute(() -> ready(consumer)));
-    }
-
-    /** Withholds a message from the excluded consumers until another has room or the delay passes. */
-    private void hold(DeliveryState before) {
-        history.hold(before);
-        wakeWhenDue();
-    }
-
-    private void wakeWhenDue() {
-        retryTimer.cancel(false);
-        history.untilNextIsDue(loop.nanoTime()).ifPresent(delay -> retryTimer = loop.schedule(delay, this::wake));
-    }
-
-    private void wake() {
-        history.takeDue(loop.nanoTime()).forEach(store::retry);
-        wakeWhenDue();
-        replenish();
-    }
-
-    /** Dead-letters a message that has failed too often. It is settled only once the dead letter is durable. */
-    private boolean deadLetterIfExhausted(DeliveryState message, String why) {
-        int failures = message.failures().count();
-        if (settings.maxDeliveries() < 0 || failures < settings.maxDeliveries()) {
-            return false;
-        }
-        long offset = message.offset();
-        long now = context.wallClock().millis();
-        store.fetch(
-                offset,
-                found -> found.forEach(stored -> context.deadLetters()
-                        .accept(
-                                new DeadLetter(stored.message(), DropReason.MAX_DELIVERIES, failures, why, now),
-                                () -> loop.execute(
-                                        () -> settle(offset, Settlement.dropped(DropReason.MAX_DELIVERIES))))));
-        return true;
-    }
-
-    private void settle(long offset, Settlement settlement) {
-        history.forget(offset);
-        store.settle(offset, settlement);
+    private Answer offerTo(Consumer consumer, DeliveryState state, String id, BridgeMessage message) {
+        Consumer.Sent sent = consumer.nextDelivery(state, loop.nanoTime());
+        Delivery delivery = new Delivery(
+                state.offset,
+                id,
+                settings.topicForm(),
+                message,
+                state.attempts + 1,
+                consumed -> loop.execute(() -> answered(consumer, sent, consumed)));
+        boolean alone = redelivery.isSuspect(state) && consumer.isIdle();
+        return consumer.offer(sent, delivery, alone, () -> loop.execute(() -> unblock(consumer)));
     }
 }

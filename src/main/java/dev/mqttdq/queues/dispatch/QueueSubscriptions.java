@@ -1,7 +1,11 @@
 package dev.mqttdq.queues.dispatch;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.message.BridgeMessage;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +25,28 @@ public interface QueueSubscriptions {
     /**
      * Attaches a subscription as soon as its queue exists with the filter that the topic names. It survives the
      * deletion and recreation of the queue. Messages may arrive before this returns.
-     *
-     * @return to be run on unsubscribe or disconnect, which redelivers its messages in flight to others
      */
-    Runnable subscribe(QueueTopic topic, Subscriber subscriber);
+    Attachment subscribe(QueueTopic topic, Subscriber subscriber);
+
+    /** The settings of the queue that serves this name; empty if this instance does not know them. */
+    default Optional<MessageQueueSettings> settingsOf(String name) {
+        return Optional.empty();
+    }
+
+    /** Controls a subscription. Each method may be called repeatedly. */
+    interface Attachment {
+
+        /** The connection has closed, so its messages in flight are redelivered. */
+        void close();
+
+        /** Sends no more, and redelivers the messages in flight after {@code unsubscribe_grace} or at the close. */
+        default void unsubscribe() {
+            close();
+        }
+
+        /** The result of {@link Subscriber#scopes} has changed. */
+        default void scopesChanged() {}
+    }
 
     /**
      * One subscription of a connected client. It is called on the queue's loop and must not block. A few calls may
@@ -34,6 +56,11 @@ public interface QueueSubscriptions {
 
         /** The client's id, for logs. */
         String clientId();
+
+        /** What the ACL allows it to read. */
+        default Set<QueueTopic.Scope> scopes() {
+            return EnumSet.allOf(QueueTopic.Scope.class);
+        }
 
         /** Whether it declines the messages that its client has published. */
         default boolean noLocal() {
@@ -67,8 +94,8 @@ public interface QueueSubscriptions {
      * @param message as published, but with the remaining Message Expiry Interval
      * @param attempt 1 for the first delivery to any consumer
      * @param answer gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any
-     *     other, which offers it to another subscriber. Thread-safe and non-blocking; ignored once the message is no
-     *     longer this client's. It does not retain the message.
+     *     other, which offers it to another subscriber. Thread-safe and non-blocking; ignored once the subscription
+     *     has ended. It does not retain the message.
      */
     record Delivery(
             long offset,

@@ -2,10 +2,9 @@ package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,42 +12,97 @@ import org.jspecify.annotations.Nullable;
  * or the deprecated {@code $q/<filter>}, which means the queue {@code /<filter>}.
  *
  * @param topic the whole topic filter of the SUBSCRIBE
- * @param filter the filter that the queue must have; null for any
+ * @param filter the filter that the queue must have, or one that selects a group; null for any
  * @param shared whether it has the form of a shared subscription. Clients dispatch by its filter, which may be wider
  *     than the queue's.
  */
 public record QueueTopic(
         String topic, String name, @Nullable TopicFilter filter, boolean shared) {
 
-    private static final Pattern FORMS =
-            Pattern.compile("\\$queue/([^/]*)(?:/(.*))?|\\$q/(.*)|\\$share/([^/]*)/(.*)", Pattern.DOTALL);
+    /** What a subscription can read. The ACL decides on each separately, because the queue may change later. */
+    public enum Scope {
+        /** A queue without groups. */
+        UNGROUPED,
+        ALL_GROUPS,
+        ONE_GROUP
+    }
+
+    /** What a subscription reads from one queue. The group is null unless the scope is {@code ONE_GROUP}. */
+    public record Target(Scope scope, @Nullable String group) {}
 
     /** Empty if the topic has none of these forms, or an invalid name or filter. */
     public static Optional<QueueTopic> parse(String topic) {
-        Matcher parts = FORMS.matcher(topic);
-        if (!parts.matches()) {
+        if (topic.startsWith("$q/")) {
+            String filter = topic.substring("$q/".length());
+            return withFilter(topic, "/" + filter, filter, false);
+        }
+        String[] parts = topic.split("/", 3);
+        if (parts.length < 2 || !MessageQueueSettings.NAME.matcher(parts[1]).matches()) {
             return Optional.empty();
         }
-        boolean deprecated = parts.group(3) != null;
-        boolean shared = parts.group(4) != null;
-        String name = deprecated ? "/" + parts.group(3) : parts.group(shared ? 4 : 1);
-        String filter = parts.group(deprecated ? 3 : shared ? 5 : 2);
-        if (!(deprecated || MessageQueueSettings.NAME.matcher(name).matches()) || !(filter == null || valid(filter))) {
-            return Optional.empty();
+        boolean hasFilter = parts.length == 3;
+        if (parts[0].equals("$queue") && !hasFilter) {
+            return Optional.of(new QueueTopic(topic, parts[1], null, false));
         }
-        return Optional.of(new QueueTopic(topic, name, filter == null ? null : new TopicFilter(filter), shared));
+        if (parts[0].equals("$queue")) {
+            return withFilter(topic, parts[1], parts[2], false);
+        }
+        if (parts[0].equals("$share") && hasFilter) {
+            return withFilter(topic, parts[1], parts[2], true);
+        }
+        return Optional.empty();
     }
 
-    /** The topic to check against the ACL. */
-    public String ruled() {
+    private static Optional<QueueTopic> withFilter(String topic, String name, String filter, boolean shared) {
+        if (!valid(filter)) {
+            return Optional.empty();
+        }
+        return Optional.of(new QueueTopic(topic, name, new TopicFilter(filter), shared));
+    }
+
+    /** The topic that the ACL must allow for the whole queue. */
+    public String aclTopic() {
         return shared ? "$queue/" + name : topic;
     }
 
-    /** Whether a queue with this filter satisfies the subscription. */
-    public boolean fits(TopicFilter queue) {
-        return filter == null
-                || filter.equals(queue)
-                || shared && new FilterLevels(filter.value()).covers(new FilterLevels(queue.value()));
+    /** The groups that the subscription may reach, as a filter for the ACL. */
+    public String aclGroups() {
+        if (filter == null) {
+            return topic + "/#";
+        }
+        return shared ? "$queue/" + name + "/" + filter.value() : topic;
+    }
+
+    /** What it reads from a queue with these settings; empty if its filter does not fit. */
+    public Optional<Target> targetIn(MessageQueueSettings queue) {
+        if (filter == null
+                || filter.equals(queue.topicFilter())
+                || shared && covers(filter, queue.topicFilter().value())) {
+            return Optional.of(new Target(queue.hasGroups() ? Scope.ALL_GROUPS : Scope.UNGROUPED, null));
+        }
+        String group = queue.groupOf(filter.value());
+        if (group == null || group.contains("+") || group.contains("#")) {
+            return Optional.empty();
+        }
+        String accepted = acceptedTopics(queue, group);
+        if (covers(queue.topicFilter(), accepted) && covers(filter, accepted)) {
+            return Optional.of(new Target(Scope.ONE_GROUP, group));
+        }
+        return Optional.empty();
+    }
+
+    /** The queue's filter, with the group in place of its first levels. */
+    private static String acceptedTopics(MessageQueueSettings queue, String group) {
+        if (group.split("/", -1).length < queue.groupLevels()) {
+            return group;
+        }
+        String all = queue.topicFilter().value();
+        String first = MessageGroups.of(all, queue.groupLevels());
+        return first.endsWith("#") ? group + "/#" : group + all.substring(first.length());
+    }
+
+    private static boolean covers(TopicFilter wide, String narrow) {
+        return new FilterLevels(wide.value()).covers(new FilterLevels(narrow));
     }
 
     /** The delivery topic that matches this subscription, for a message with this original topic. */

@@ -93,9 +93,16 @@ public final class SentMark {
 
     /** Advances the mark before a batch is dispatched. */
     void advance(List<StoredMessage> batch, long nowMillis) {
+        boolean changed = false;
         for (StoredMessage stored : batch) {
             int level = priority(stored.message());
+            // The time of the mark matters only for delayed messages.
+            changed |= stored.offset() >= reached[level]
+                    || stored.message().heldUntilMillis() > stored.message().arrivedAtMillis();
             reached[level] = Math.max(reached[level], stored.offset() + 1);
+        }
+        if (!changed && priority == null) {
+            return;
         }
         ByteBuffer bytes =
                 ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(legacyEnd).putLong(nowMillis);

@@ -30,6 +30,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Relays a peer's messages to one local consumer, over a dedicated connection with that consumer's subscription and
@@ -40,9 +41,6 @@ import java.util.function.LongSupplier;
  * on a disconnect, because the peer still has them. Confined to its loop, which runs on the connection's thread.
  */
 public final class Relay implements ConnectionListener<SubscribingConnection>, MessageListener {
-
-    /** Asks the peer for No Local. The option itself cannot, because our client always sets it. */
-    public static final int NO_LOCAL_IDENTIFIER = 1;
 
     private static final long HELD_BYTES = 64L << 10;
 
@@ -55,6 +53,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private final CompletableFuture<Void> quiet = new CompletableFuture<>();
     private int unanswered;
     private boolean ending;
+    private boolean unsubscribed;
+    private @Nullable SubscribingConnection current;
 
     /** A consumer's subscription and limits. */
     public record Wish(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
@@ -99,6 +99,21 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         loop.close();
     }
 
+    /** Passes the UNSUBSCRIBE on, so that the peer applies its grace period. Ends after the last acknowledgement. */
+    public void unsubscribe() {
+        loop.execute(() -> {
+            unsubscribed = true;
+            ending = true;
+            deliverPending();
+            if (current == null) {
+                end();
+            } else {
+                // After a failure, the close redelivers the messages all the same.
+                current.unsubscribe(List.of(topic.topic()), failure -> quiet.thenRun(this::end));
+            }
+        });
+    }
+
     /** Stops relaying, and completes when the consumer has no message in flight. */
     public CompletableFuture<Void> quiesce() {
         held.shut();
@@ -111,9 +126,13 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     @Override
     public void connected(SubscribingConnection connection, Connack connack) {
+        if (unsubscribed) {
+            return;
+        }
+        current = connection;
         connection.subscribe(
                 topic.topic(),
-                consumer.noLocal() ? NO_LOCAL_IDENTIFIER : 0,
+                new RelayOptions(consumer.noLocal(), consumer.scopes()).identifier(),
                 Qos.AT_LEAST_ONCE,
                 2,
                 suback -> loop.execute(() -> {
@@ -130,6 +149,10 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     public void disconnected(RemoteException reason) {
         waiting.clear();
         held.release(held.held());
+        current = null;
+        if (unsubscribed) {
+            end();
+        }
     }
 
     @Override
@@ -152,6 +175,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     private void deliverPending() {
         if (ending) {
+            waiting.forEach(dropped -> held.release(dropped.message().weight()));
             waiting.clear();
             if (unanswered == 0) {
                 quiet.complete(null);

@@ -2,6 +2,7 @@ package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -40,8 +41,8 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class RegistryFile {
 
-    /** Version 2 adds {@code source}. It is written only if that is used, so that older instances can read the rest. */
-    private static final int VERSION = 2;
+    /** The lowest version that holds the content is written, so that older instances can read as much as possible. */
+    private static final int VERSION = 3;
 
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
@@ -182,7 +183,7 @@ final class RegistryFile {
     /** Replaces the content durably, or leaves the old one on failure. */
     void write(Content content) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("version", hasSources(content) ? VERSION : 1);
+        tree.put("version", versionOf(content));
         if (content.options() != null) {
             tree.put("options", EffectiveConfiguration.options(content.options()));
         }
@@ -204,13 +205,25 @@ final class RegistryFile {
         }
     }
 
-    private static boolean hasSources(Content content) {
+    private static int versionOf(Content content) {
         return Stream.concat(
                         content.queues().values().stream().map(QueueDefinition::settings),
                         Stream.ofNullable(content.options())
                                 .map(Options::autoCreate)
                                 .flatMap(templates -> Stream.of(templates.regular(), templates.lastValue())))
-                .anyMatch(queue -> queue != null && queue.source() != null);
+                .mapToInt(queue -> queue == null ? 1 : versionOf(queue))
+                .max()
+                .orElse(1);
+    }
+
+    private static int versionOf(MessageQueueSettings queue) {
+        if (queue.hasGroups()
+                || queue.maxGroupMessages() < Long.MAX_VALUE
+                || queue.waitsWhenFull()
+                || !queue.unsubscribeGrace().isZero()) {
+            return 3;
+        }
+        return queue.source() == null ? 1 : 2;
     }
 
     private static Map<String, Object> stored(QueueDefinition queue) {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the messages whose Message Expiry Interval has run out, without an entry for each. It keeps the earliest
- * deadline of each range of 256 offsets. The caller reads a range when it is due, and adds its remaining messages again,
- * in ranges of 16 and then of 1. A message is therefore read at most three times, while there are fewer than
+ * deadline of each range of 256 offsets. The caller reads a range when it is due, and adds its remaining messages
+ * again, in ranges of 16 and then of 1. A message is therefore read at most three times, while there are fewer than
  * {@link #MAX_SPLIT_RANGES}. Not thread-safe; owned by the partition's thread.
  */
 public final class ExpiryIndex {

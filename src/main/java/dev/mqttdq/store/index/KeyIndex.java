@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is
  * kept. That is enough to rule out collisions.
  *
- * <p>Beyond the {@link IndexBudget}, new keys are not indexed. Their messages are all kept and first delivered in order.
- * They are never superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe; owned by
- * the partition's thread.
+ * <p>Beyond the {@link IndexBudget}, new keys are not indexed. Their messages are all kept and first delivered in
+ * order. They are never superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe;
+ * owned by the partition's thread.
  */
 public final class KeyIndex {
 

@@ -7,9 +7,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Tracks dispatched messages that a newer one with the same key has superseded. After a restart, only that newer message
- * shows that they are outdated. So when it leaves the log, they are <em>withdrawn</em> from the log with it. They are
- * counted later, when the reader reports their outcome. Not thread-safe; owned by the partition's thread.
+ * Tracks dispatched messages that a newer one with the same key has superseded. After a restart, only that newer
+ * message shows that they are outdated. So when it leaves the log, they are <em>withdrawn</em> from the log with it.
+ * They are counted later, when the reader reports their outcome. Not thread-safe; owned by the partition's thread.
  */
 final class SupersededMessages {
 

@@ -139,7 +139,7 @@ public final class DispatchFixture {
 
         private Client(String name) {
             this.name = name;
-            consumer = new Consumer(this);
+            consumer = new Consumer(QueueTopic.parse("$queue/q").orElseThrow(), this);
             dispatcher.attach(consumer);
             loop.run();
         }
@@ -221,7 +221,7 @@ public final class DispatchFixture {
 
         void ready(int messages) {
             capacity = messages;
-            dispatcher.ready(consumer);
+            dispatcher.unblock(consumer);
             loop.run();
         }
 

@@ -480,17 +480,38 @@ class DispatcherTest {
     }
 
     @Test
-    void countsAFailureOnlyForTheOldestInflightMessageOfAnEndedSubscription() {
+    void aDisconnectCountsOnlyOnceTheMessageWasTriedAlone() {
         queue.reconfigure(DispatchStrategy.RANDOM, WINDOW, 1);
         Client client = queue.client("a");
         queue.publish(3);
+
         client.end();
+        assertThat(queue.deadLetters).isEmpty();
+        Client restarted = queue.client("a");
+        assertThat(restarted.offsets()).containsExactly(0L);
+        restarted.end();
 
         assertThat(queue.deadLetters)
                 .singleElement()
                 .satisfies(letter -> assertThat(letter.detail()).startsWith("a "));
         assertThat(queue.store.settled()).containsOnlyKeys(0L);
-        assertThat(queue.client("b").offsets()).containsExactly(1L, 2L);
+        Client next = queue.client("b");
+        next.acknowledge(1);
+        assertThat(next.offsets()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void suspectsGoToABusyConsumerIfNoneBecomesIdle() {
+        queue.reconfigure(DispatchStrategy.ROUND_ROBIN, WINDOW, 1);
+        Client crashing = queue.client("a");
+        Client busy = queue.client("b");
+        queue.publish(3);
+
+        crashing.end();
+        queue.publish(1);
+        assertThat(busy.offsets()).containsExactly(1L, 3L);
+        queue.pass(Duration.ofSeconds(10));
+        assertThat(busy.offsets()).containsExactly(1L, 3L, 0L, 2L);
     }
 
     @Test
@@ -594,7 +615,7 @@ class DispatcherTest {
     }
 
     @Test
-    void redeliversAfterTheAckTimeoutAndIgnoresTheLateAcknowledgement() {
+    void redeliversAfterTheAckTimeoutAndWaitsForTheNewConsumer() {
         queue.expectAnswersWithin(Duration.ofSeconds(5));
         Client hung = queue.client("hung");
         queue.publish(2);
@@ -781,14 +802,14 @@ class DispatcherTest {
 
     @Test
     void readsAgainOnceTheMaximumOfDelayedMessagesIsDue() {
-        queue.publish(Dispatcher.MAX_HELD + 100);
+        queue.publish(Redelivery.MAX_HELD + 100);
         Client client = queue.client("a");
         for (int i = 0; i < client.received.size(); i++) {
             client.received.get(i).answer().accept(false);
             queue.loop.run();
         }
         int rejected = client.received.size();
-        assertThat(rejected).isBetween(Dispatcher.MAX_HELD, Dispatcher.MAX_HELD + WINDOW);
+        assertThat(rejected).isBetween(Redelivery.MAX_HELD, Redelivery.MAX_HELD + WINDOW);
 
         queue.pass(DispatchFixture.INTERVAL);
 

@@ -336,10 +336,29 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         open().create(queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 3"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 4"));
 
-        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 3", "registry.json");
+        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 4", "registry.json");
+        assertThat(file()).content().contains("\"version\" : 4");
+    }
+
+    @Test
+    void version3HoldsGroupsAndIsWrittenOnlyForItsSettings() throws Exception {
+        Files.createDirectories(file().getParent());
+        Files.copy(Path.of("src/test/upgrade/queue-registry-3.json"), file());
+        QueueRegistry registry = open();
+        MessageQueueSettings commands = registry.find("commands").orElseThrow().settings();
+        assertThat(commands.groupLevels()).isEqualTo(2);
+        assertThat(commands.maxGroupMessages()).isEqualTo(100);
+        MessageQueueSettings jobs = registry.find("jobs").orElseThrow().settings();
+        assertThat(jobs.waitsWhenFull()).isTrue();
+        assertThat(jobs.unsubscribeGrace()).hasSeconds(30);
+
+        registry.create(queue("a", "t"));
+        registry.delete("commands");
         assertThat(file()).content().contains("\"version\" : 3");
+        registry.delete("jobs");
+        assertThat(file()).content().contains("\"version\" : 1").doesNotContain("group", "when_full", "grace");
     }
 
     @Test

@@ -164,6 +164,14 @@ public final class SourceMonitor {
     public void publishersBlockedBy(@Nullable String fullBridge) {
         if (fullBridge == null) {
             clear(Kind.PUBLISHERS_BLOCKED);
+        } else if (fullBridge.startsWith("queue.")) {
+            // No bridge has a dot in its name.
+            String queue = fullBridge.replaceFirst("\\.", " ");
+            show(
+                    Kind.PUBLISHERS_BLOCKED,
+                    true,
+                    queue + " is full and has when_full = wait, which holds up the topics that both receive",
+                    "Add consumers to " + queue + ", raise its limits, or remove its when_full");
         } else {
             show(
                     Kind.PUBLISHERS_BLOCKED,

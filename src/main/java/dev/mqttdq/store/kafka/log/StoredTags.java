@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * {@link MessageTag}s in entries of their own, so that a new owner need not read the payloads. Each tag is the offset (8
- * bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the priority (1).
- * Version 2 adds the arrival (8), the end of the delay (8), the expiry interval or -1 (8), and the group's length (4)
- * and UTF-8 bytes.
+ * {@link MessageTag}s in entries of their own, so that a new owner need not read the payloads. Each tag is the offset
+ * (8 bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the priority
+ * (1). Version 2 adds the arrival (8), the end of the delay (8), the expiry interval or -1 (8), and the group's length
+ * (4) and UTF-8 bytes.
  */
 final class StoredTags {
     private static final int FIXED_BYTES = 66;

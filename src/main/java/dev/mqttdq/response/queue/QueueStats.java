@@ -1,6 +1,7 @@
-package dev.mqttdq.response;
+package dev.mqttdq.response.queue;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -14,7 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param bytesOnDisk Total size of the queue's files
  * @param oldestAgeMs Age of the oldest message in milliseconds; 0 if empty
  * @param subscribers Attached subscriptions
- * @param silent Subscriptions whose filter differs from the queue's
+ * @param silent Subscriptions that receive nothing, because their filter or the ACL does not fit the queue
  * @param inflight Messages sent but not yet acknowledged
  * @param delivered Deliveries, including redeliveries
  * @param acked Messages acknowledged by consumers
@@ -23,7 +24,9 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param expired Messages removed by expiry or retention
  * @param dropped Messages removed by a limit, {@code max_deliveries}, corruption or a missing key
  * @param localConnected Whether the queue is subscribed at the local broker
- * @param problem The most serious storage, session or filter problem, if any
+ * @param problem Any recent loss and the most serious other finding, apart from notices
+ * @param deadLetters Dead letters that are kept with this queue
+ * @param findings All current conditions, losses first
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -43,17 +46,17 @@ public record QueueStats(
         long expired,
         long dropped,
         boolean localConnected,
-        @Nullable String problem) {
+        @Nullable String problem,
+        long deadLetters,
+        List<QueueFinding> findings) {
 
-    public static final String DROPPING_AT_LIMITS =
-            "messages are being lost: the queue has reached limits.max_message_count or limits.max_message_bytes,"
-                    + " so its oldest messages are dropped";
-
-    public static final String DROPPING_DEAD_LETTERS =
-            "messages are being lost: the dead letters have reached dead_letter_bytes, so the oldest are dropped";
-
-    /** False for a queue that only enforces its limits. Its drops have an alert of their own, which is not critical. */
     public boolean hasCriticalProblem() {
-        return problem != null && !problem.equals(DROPPING_AT_LIMITS) && !problem.equals(DROPPING_DEAD_LETTERS);
+        return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));
+    }
+
+    /** Whether a consumer hangs, or a message keeps failing. */
+    public boolean hasStall() {
+        return findings.stream()
+                .anyMatch(finding -> finding.has(QueueFinding.Kind.STALLED) || finding.has(QueueFinding.Kind.RETRYING));
     }
 }

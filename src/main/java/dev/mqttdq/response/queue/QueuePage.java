@@ -1,5 +1,6 @@
-package dev.mqttdq.response;
+package dev.mqttdq.response.queue;
 
+import dev.mqttdq.response.PageMeta;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 

@@ -1,0 +1,109 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.loop.TaskLoop;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a worker acknowledge its jobs while its own publishes wait. Its PUBACKs are behind them in the socket, and may
+ * be what makes room in the full queue. So the connection reads on into a bounded buffer while it has messages in
+ * flight. Confined to the listener's thread.
+ */
+public final class ReadAhead {
+
+    /** An ordinary wait for the disk ends sooner, and needs no buffer. */
+    private static final Duration DELAY = Duration.ofMillis(250);
+
+    private static final int MAX_BYTES = 4 << 20;
+
+    /** Beyond this, the worker gets no jobs that would only add to the buffer. */
+    private static final int THROTTLE_BYTES = 64 << 10;
+
+    /** The deliveries to the same connection. */
+    public interface Deliveries {
+
+        boolean hasInflight();
+
+        /** Sends only messages of the queues with these names; null for all queues. */
+        void restrictTo(@Nullable List<String> queues);
+    }
+
+    private final PacketFramer framer;
+    private final Deliveries deliveries;
+    private final PublishBudget budget;
+    private final TaskLoop loop;
+
+    /** The queues that the waiting PUBLISH is for. Their messages must keep flowing, to make room. */
+    private List<String> awaitedQueues = List.of();
+
+    private @Nullable Future<?> timer;
+    private boolean active;
+    private int chargedBytes;
+
+    public ReadAhead(PacketFramer framer, Deliveries deliveries, PublishBudget budget, TaskLoop loop) {
+        this.framer = framer;
+        this.deliveries = deliveries;
+        this.budget = budget;
+        this.loop = loop;
+    }
+
+    /** Reading has paused in front of a PUBLISH for these destinations. */
+    public void paused(List<Destination> route) {
+        awaitedQueues = route.stream()
+                .filter(one -> one.kind() == Destination.Kind.QUEUE)
+                .map(Destination::name)
+                .toList();
+        if (timer == null) {
+            timer = loop.schedule(DELAY, this::check);
+        }
+    }
+
+    /** A PUBLISH was read, so an earlier pause does not count towards the delay. */
+    public void progressed() {
+        if (timer != null && !active) {
+            stop();
+        }
+    }
+
+    private void check() {
+        if (!framer.isPaused()) {
+            stop();
+            return;
+        }
+        timer = loop.schedule(DELAY, this::check);
+        active |= deliveries.hasInflight();
+        if (isAllowed()) {
+            framer.resume();
+        }
+    }
+
+    /** Accounts for the buffer, and returns whether the connection may read more. */
+    public boolean isAllowed() {
+        if (!active) {
+            return false;
+        }
+        int buffered = framer.bufferedBytes();
+        boolean withinBudget = charge(buffered);
+        deliveries.restrictTo(buffered > THROTTLE_BYTES ? awaitedQueues : null);
+        return withinBudget && buffered < MAX_BYTES && deliveries.hasInflight();
+    }
+
+    private boolean charge(int bytes) {
+        int change = bytes - chargedBytes;
+        chargedBytes = bytes;
+        return budget.chargeReadAhead(change);
+    }
+
+    public void stop() {
+        if (timer != null) {
+            timer.cancel(false);
+            timer = null;
+        }
+        active = false;
+        charge(0);
+        deliveries.restrictTo(null);
+    }
+}

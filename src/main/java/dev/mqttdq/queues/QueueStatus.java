@@ -1,0 +1,176 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.queues.dispatch.Dispatcher;
+import dev.mqttdq.response.queue.QueueFinding;
+import dev.mqttdq.response.queue.QueueFinding.Kind;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LimitDrops;
+import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.store.QueueCounters;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Names each loss and stall of a queue. A loss is shown for some minutes after it was noticed. Thread-safe. */
+final class QueueStatus {
+
+    /** The drops that nobody intends. Replacement, expiry, retention and deletion are no loss. */
+    private static final List<DropReason> LOSSES = List.of(
+            DropReason.LIMIT,
+            DropReason.GROUP_LIMIT,
+            DropReason.MAX_DELIVERIES,
+            DropReason.CLOCK_STEP,
+            DropReason.KEY_FAILED,
+            DropReason.TOO_LARGE,
+            DropReason.CORRUPT,
+            DropReason.UNMATCHED,
+            DropReason.MALFORMED);
+
+    private final Map<DropReason, LimitDrops> drops = new LinkedHashMap<>();
+    private final LimitDrops clockSteps;
+    private final Dispatcher.Counters dispatched;
+
+    /**
+     * @param notRunning why the queue does not run; null if it does
+     * @param sourceProblem what is wrong with the configured source
+     */
+    record Facts(
+            MessageQueueSettings settings,
+            PartitionSnapshot stored,
+            IngressState session,
+            @Nullable DeadLetters deadLetters,
+            @Nullable String notRunning,
+            @Nullable String sourceProblem,
+            boolean paused) {}
+
+    /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
+    record Result(List<QueueFinding> findings, @Nullable String problem) {}
+
+    QueueStatus(QueueCounters counters, Dispatcher.Counters dispatched) {
+        this.dispatched = dispatched;
+        LOSSES.forEach(reason -> drops.put(reason, new LimitDrops(counters, reason)));
+        clockSteps = new LimitDrops(counters, DropReason.CLOCK_STEP);
+    }
+
+    Result assess(Facts queue, long nowNanos) {
+        List<QueueFinding> losses = losses(queue, nowNanos);
+        List<QueueFinding> others = conditions(queue, nowNanos);
+        if (losses.isEmpty() && others.isEmpty()) {
+            return new Result(List.of(), null);
+        }
+        String problem = Stream.concat(firstProblem(losses), firstProblem(others))
+                .distinct()
+                .collect(Collectors.joining("; "));
+        return new Result(Stream.concat(losses.stream(), others.stream()).toList(), problem.isEmpty() ? null : problem);
+    }
+
+    private static Stream<String> firstProblem(List<QueueFinding> findings) {
+        return findings.stream()
+                .filter(finding -> !finding.has(QueueFinding.Severity.NOTICE))
+                .map(QueueFinding::message)
+                .limit(1);
+    }
+
+    private List<QueueFinding> losses(Facts queue, long nowNanos) {
+        List<QueueFinding> found = new ArrayList<>();
+        drops.forEach((reason, recent) -> {
+            if (recent.hasRecentLoss(isKept(reason, queue.settings()), nowNanos)) {
+                Kind kind = reason == DropReason.GROUP_LIMIT ? Kind.GROUP_LIMIT : Kind.DROPPING;
+                found.add(kind.with(describe(reason, recent.isOngoing(nowNanos))));
+            }
+        });
+        DeadLetters letters = queue.deadLetters();
+        if (letters != null && letters.isDropping(nowNanos)) {
+            found.add(
+                    Kind.DROPPING_DEAD_LETTERS.with(
+                            letters.isStillDropping(nowNanos)
+                                    ? "messages are being lost: the dead letters have reached dead_letter_bytes, so the oldest are dropped"
+                                    : "messages were lost: the dead letters reached dead_letter_bytes, so the oldest were dropped"));
+        }
+        add(found, Kind.SOURCE_LOSS, queue.session().loss());
+        return found;
+    }
+
+    /** Whether such a message becomes a dead letter that is stored. */
+    private static boolean isKept(DropReason reason, MessageQueueSettings settings) {
+        boolean stored = settings.deadLetterBytes() > 0 || settings.deadLetterQueue() != null;
+        return switch (reason) {
+            case LIMIT, GROUP_LIMIT -> stored && settings.deadLetterLimits();
+            case MAX_DELIVERIES, CLOCK_STEP -> stored;
+            default -> false;
+        };
+    }
+
+    private static String describe(DropReason reason, boolean ongoing) {
+        String start = ongoing ? "messages are being lost: " : "messages were lost: ";
+        String atLimit = ongoing
+                ? "%s has reached %s, so its oldest messages are dropped"
+                : "%s reached %s, so its oldest messages were dropped";
+        return start
+                + switch (reason) {
+                    case LIMIT ->
+                        atLimit.formatted("the queue", "limits.max_message_count or limits.max_message_bytes");
+                    case GROUP_LIMIT -> atLimit.formatted("a group", "limits.max_group_message_count");
+                    case MAX_DELIVERIES, CLOCK_STEP -> reason.label() + " (dead_letter_bytes keeps no dead letters)";
+                    case KEY_FAILED -> reason.label() + " (key_expression yields no key; the log names their topics)";
+                    default -> reason.label() + " (the log has the details)";
+                };
+    }
+
+    /** The most serious first. */
+    private List<QueueFinding> conditions(Facts queue, long nowNanos) {
+        List<QueueFinding> found = new ArrayList<>();
+        add(found, Kind.NOT_RUNNING, queue.notRunning());
+        if (queue.stored().waitsAtLimit()) {
+            found.add(Kind.FULL.with(
+                    "the queue is full and when_full is wait, so publishers wait; add consumers, or raise its limits"));
+        } else {
+            add(found, Kind.STORAGE, queue.stored().problem());
+        }
+        add(found, Kind.SOURCE, queue.sourceProblem());
+        add(found, Kind.SOURCE, queue.session().problemOrWarning());
+        if (queue.paused()) {
+            found.add(Kind.PAUSED.with("paused: messages are stored but not delivered"));
+        }
+        add(found, Kind.SILENT_SUBSCRIPTIONS, silentSubscriptions(queue.settings()));
+        found.addAll(dispatched.findings);
+        if (clockSteps.hasRecentLoss(false, nowNanos) && isKept(DropReason.CLOCK_STEP, queue.settings())) {
+            found.add(
+                    Kind.DEAD_LETTERS.with(
+                            "messages expired only because the system clock stepped, and became dead letters; resend those that are still valid"));
+        } else if (queue.deadLetters() != null && queue.deadLetters().count() > 0) {
+            found.add(Kind.DEAD_LETTERS.with(
+                    "undelivered messages are kept as dead letters; fix the cause and resend them"));
+        }
+        if (!queue.settings().hasGroups() && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
+            found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
+        }
+        return found;
+    }
+
+    private @Nullable String silentSubscriptions(MessageQueueSettings settings) {
+        int silent = dispatched.silent.get();
+        if (silent == 0) {
+            return null;
+        }
+        String filter = settings.topicFilter().value();
+        if (settings.hasGroups()) {
+            return silent + " subscriptions receive nothing, because they do not name one whole group of " + filter
+                    + ", or the ACL denies some of their groups";
+        }
+        return silent + " subscriptions use a filter other than " + filter + " and receive nothing";
+    }
+
+    private static void add(List<QueueFinding> findings, Kind kind, @Nullable String message) {
+        if (message != null) {
+            findings.add(kind.with(message));
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mqttdq.queues.dispatch;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The delivery history of one message. It is kept in memory only. Confined to the queue's loop. */
+final class DeliveryState {
+
+    final long offset;
+
+    /** Null if the queue has no groups. */
+    @Nullable
+    String group;
+
+    /** The number of deliveries. */
+    int attempts;
+
+    /** The failures that count towards {@code max_deliveries}. */
+    int failures;
+
+    /** Disconnects while its consumer had other messages too. */
+    int interruptions;
+
+    /** The interruptions in which it was the oldest. They become failures if a disconnect recurs with it alone. */
+    int unprovenFailures;
+
+    /** Whether it waits for an idle consumer, to be tried alone. */
+    boolean awaitsIdleConsumer;
+
+    /** How often it was delayed. */
+    int waits;
+
+    /** The client IDs that have failed it. */
+    Set<String> failedClients = Set.of();
+
+    /** The consumers that rejected it or could not receive it in this round. Each is tried once before it waits. */
+    Set<Consumer> excluded = Set.of();
+
+    /** When the next round begins. */
+    long retryAtNanos;
+
+    /** Whether an acknowledgement arrived after its timeout. */
+    boolean acknowledged;
+
+    DeliveryState(long offset, int attempts) {
+        this.offset = offset;
+        this.attempts = attempts;
+    }
+
+    /** Accepts the consumers that may get it in this round. */
+    Predicate<Consumer> suitable() {
+        if (!awaitsIdleConsumer && excluded.isEmpty()) {
+            return Consumers.ANY;
+        }
+        return consumer -> !excluded.contains(consumer) && (!awaitsIdleConsumer || consumer.isIdle());
+    }
+
+    /** Excludes one more consumer, and forgets those that have left. */
+    void exclude(Consumer consumer, Set<Consumer> attached) {
+        Set<Consumer> all = new HashSet<>(excluded);
+        all.retainAll(attached);
+        all.add(consumer);
+        excluded = Set.copyOf(all);
+    }
+
+    void failedAt(String clientId) {
+        Set<String> all = new HashSet<>(failedClients);
+        all.add(clientId);
+        failedClients = Set.copyOf(all);
+    }
+
+    /** Opens it to all consumers again. */
+    void nextRound() {
+        excluded = Set.of();
+        awaitsIdleConsumer = false;
+        waits++;
+    }
+}

@@ -1,0 +1,376 @@
+package dev.mqttdq.queues.dispatch;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.egress.deadletter.DeadLetter;
+import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what follows a delivery: settlement, another attempt now or after a back-off, or a dead letter.
+ *
+ * <p>A rejected message is offered to each other consumer with room, then held back, and then alternates with new
+ * messages. It becomes a dead letter after {@code max_deliveries} failures. A failure is a rejection, a timeout of a
+ * message that the consumer could start, or a disconnect while it was the consumer's only message. A disconnect with
+ * several messages proves nothing, so they become <em>suspects</em>, which are tried alone.
+ *
+ * <p>Confined to the queue's loop.
+ */
+final class Redelivery {
+
+    /** With this many messages held back, the consumers of a queue without groups get no new ones. */
+    static final int MAX_HELD = 10_000;
+
+    /** Beyond this, the oldest histories are forgotten, and their messages count as never delivered. */
+    private static final int MAX_HISTORIES = 100_000;
+
+    /** The maximum retry delay, unless {@code redispatch_interval} is longer. */
+    private static final long MAX_BACK_OFF = Duration.ofSeconds(30).toNanos();
+
+    /** How long a message waits for a consumer that is idle, can receive it, or has not failed it. */
+    private static final long MAX_WAIT_FOR_OTHERS = Duration.ofSeconds(10).toNanos();
+
+    private final PartitionQueue store;
+    private final Dispatcher.Context context;
+    private final TaskLoop loop;
+    private final Consumers consumers;
+    private final Runnable onRetryDue;
+
+    /** The messages that were offered but not consumed, the oldest entry first. */
+    private final Map<Long, DeliveryState> histories = new LinkedHashMap<>();
+
+    /** For the status, by offset, the longest failing first. */
+    private final Map<Long, Retry> retries = new LinkedHashMap<>();
+
+    private final HeldMessages held = new HeldMessages();
+    private MessageQueueSettings settings;
+    private Future<?> retryTimer = CompletableFuture.completedFuture(null);
+
+    private record Retry(DeliveryState message, long firstNanos, String cause) {}
+
+    Redelivery(
+            MessageQueueSettings settings,
+            PartitionQueue store,
+            Dispatcher.Context context,
+            Consumers consumers,
+            Runnable onRetryDue) {
+        this.settings = settings;
+        this.store = store;
+        this.context = context;
+        this.consumers = consumers;
+        this.onRetryDue = onRetryDue;
+        loop = context.loop();
+    }
+
+    void reconfigure(MessageQueueSettings next) {
+        settings = next;
+    }
+
+    /** A message that may have been delivered before a restart starts with one attempt. */
+    DeliveryState stateOf(StoredMessage stored) {
+        DeliveryState message = histories.get(stored.offset());
+        if (message == null) {
+            message = new DeliveryState(stored.offset(), context.sent().mayHaveDelivered(stored) ? 1 : 0);
+        }
+        message.group = settings.groupOf(stored.message().topic());
+        return message;
+    }
+
+    /** Each group has at most one held message, and must not stop the others, so groups get the higher limit. */
+    boolean isFull() {
+        return held.size() >= (settings.hasGroups() ? MAX_HISTORIES : MAX_HELD);
+    }
+
+    /** One interruption is usually a restart or a lost link. It counts only if the message has no attempt to spare. */
+    boolean isSuspect(DeliveryState message) {
+        int tolerated = settings.maxDeliveries() > 2 ? 1 : 0;
+        return settings.maxDeliveries() > 0 && message.interruptions > tolerated;
+    }
+
+    void rejected(Consumer consumer, DeliveryState message) {
+        failed(consumer, message, "rejected it", true);
+    }
+
+    /** @param messages all that the consumer had in flight. Only the oldest can have failed. */
+    void timedOut(Consumer consumer, List<DeliveryState> messages) {
+        for (DeliveryState message : messages) {
+            if (message.equals(messages.get(0)) && !consumer.isStuckBefore(message)) {
+                // A device that loses its link looks the same, and that is normal.
+                failed(consumer, message, "did not acknowledge it in time", consumer.group() == null);
+            } else if (!settleIfAcknowledged(message)) {
+                offerToOthers(consumer, message);
+            }
+        }
+    }
+
+    private void failed(Consumer consumer, DeliveryState message, String event, boolean reported) {
+        if (countsAsFailure(consumer, message)) {
+            message.failures++;
+        }
+        String cause = consumer.clientId() + " " + event;
+        if (!finishIfDone(message, cause)) {
+            if (reported) {
+                report(message, cause);
+            }
+            offerToOthers(consumer, message);
+        }
+    }
+
+    private void offerToOthers(Consumer consumer, DeliveryState message) {
+        message.exclude(consumer, consumers.receiving());
+        message.retryAtNanos = loop.nanoTime() + backOff(message.waits);
+        remember(message);
+        if (consumers.hasRoom(message.group, message.suitable())) {
+            store.release(message.offset);
+        } else {
+            hold(message);
+        }
+    }
+
+    /**
+     * Requeues the messages of a consumer that has disconnected, any of which may have crashed it.
+     *
+     * @param alone whether it can have been working on only one message
+     */
+    void disconnected(Consumer consumer, List<DeliveryState> messages, boolean alone) {
+        // An open poll takes each at once, so they must return in their stored order.
+        for (DeliveryState message : inStoredOrder(messages)) {
+            if (!alone) {
+                message.interruptions++;
+                message.awaitsIdleConsumer = isSuspect(message);
+                message.retryAtNanos = loop.nanoTime() + MAX_WAIT_FOR_OTHERS;
+            }
+            if (message.equals(messages.get(0))) {
+                requeueOldest(consumer, message, alone);
+            } else {
+                requeue(message);
+            }
+        }
+    }
+
+    /** The message keeps its position the first time, and is delayed afterwards so that it blocks no others. */
+    private void requeueOldest(Consumer consumer, DeliveryState message, boolean alone) {
+        if (countsAsFailure(consumer, message)) {
+            message.unprovenFailures++;
+        }
+        if (alone) {
+            message.failures += message.unprovenFailures;
+            message.unprovenFailures = 0;
+        }
+        String cause = consumer.clientId() + " disconnected without acknowledging it";
+        if (finishIfDone(message, cause)) {
+            return;
+        }
+        if (message.waits > 1 && consumer.group() == null) {
+            report(message, cause);
+        }
+        if (message.waits == 0 || message.awaitsIdleConsumer || consumers.hasRoom(message.group, Consumers.ANY)) {
+            message.retryAtNanos = loop.nanoTime() + MAX_WAIT_FOR_OTHERS;
+            message.waits++;
+            requeue(message);
+        } else {
+            message.excluded = Set.of();
+            message.retryAtNanos = loop.nanoTime() + backOff(message.waits - 1);
+            hold(message);
+        }
+    }
+
+    /** Requeues the messages of a consumer that has unsubscribed, which is no failure. */
+    void unsubscribed(List<DeliveryState> messages) {
+        inStoredOrder(messages).forEach(this::requeue);
+    }
+
+    private static List<DeliveryState> inStoredOrder(List<DeliveryState> messages) {
+        return messages.stream()
+                .sorted(Comparator.comparingLong(message -> message.offset))
+                .toList();
+    }
+
+    private void requeue(DeliveryState message) {
+        if (!settleIfAcknowledged(message)) {
+            message.excluded = Set.of();
+            remember(message);
+            store.release(message.offset);
+        }
+    }
+
+    /**
+     * Records a consumer's failure. A repeated one counts only after all other consumers have failed too, or had time
+     * to. One broken worker then cannot exhaust a message for which healthy ones have no room yet.
+     */
+    private boolean countsAsFailure(Consumer consumer, DeliveryState message) {
+        if (!message.failedClients.contains(consumer.clientId())) {
+            message.failedAt(consumer.clientId());
+            return true;
+        }
+        if (message.waits > 0 && backOff(message.waits - 1) >= MAX_WAIT_FOR_OTHERS) {
+            return true;
+        }
+        return consumers
+                .of(message.group)
+                .allMatch(
+                        other -> message.excluded.contains(other) || message.failedClients.contains(other.clientId()));
+    }
+
+    /** Excludes a consumer that cannot take the message. That is no attempt, and does not postpone a retry. */
+    void skip(Consumer consumer, DeliveryState message) {
+        if (message.excluded.isEmpty()) {
+            message.retryAtNanos = loop.nanoTime()
+                    + Math.max(
+                            MAX_WAIT_FOR_OTHERS, settings.redispatchInterval().toNanos());
+        }
+        message.exclude(consumer, consumers.receiving());
+        remember(message);
+    }
+
+    void tooLarge(Consumer consumer, DeliveryState message) {
+        skip(consumer, message);
+        report(message, "it exceeds the Maximum Packet Size of " + consumer.clientId());
+    }
+
+    /** Keeps a message that no consumer has accepted. In the store, it would come back at once if any has room. */
+    void notAccepted(DeliveryState message) {
+        if (consumers.hasRoom(message.group, Consumers.ANY)) {
+            hold(message);
+        } else {
+            store.release(message.offset);
+        }
+    }
+
+    /** Releases held messages for a consumer that has room. */
+    void releaseFor(Consumer consumer) {
+        held.takeFor(consumer, consumers.room(consumer)).forEach(message -> store.release(message.offset));
+    }
+
+    /**
+     * Settles a message that was acknowledged after its timeout. If it is in flight again, that happens when the new
+     * delivery ends, so that its group waits for that consumer.
+     */
+    void acknowledgedLate(long offset) {
+        DeliveryState message = histories.get(offset);
+        if (message != null) {
+            message.acknowledged = true;
+            retries.remove(offset);
+            if (held.remove(message)) {
+                settle(offset, Settlement.PUBLISHED);
+                return;
+            }
+        }
+        // If the store cannot read the message now, it is settled when it is next dispatched.
+        store.settleQueued(List.of(offset), Settlement.PUBLISHED).thenAccept(count -> {
+            if (count > 0) {
+                loop.execute(() -> forget(offset));
+            }
+        });
+    }
+
+    private boolean settleIfAcknowledged(DeliveryState message) {
+        if (message.acknowledged) {
+            settle(message.offset, Settlement.PUBLISHED);
+        }
+        return message.acknowledged;
+    }
+
+    /** Settles a message that was acknowledged late, or dead-letters one that has failed too often. */
+    boolean finishIfDone(DeliveryState message, String lastFailure) {
+        if (settleIfAcknowledged(message)) {
+            return true;
+        }
+        int failures = message.failures;
+        if (settings.maxDeliveries() < 0 || failures < settings.maxDeliveries()) {
+            return false;
+        }
+        forget(message.offset);
+        store.fetch(
+                message.offset,
+                found -> found.forEach(stored -> deadLetter(stored, DropReason.MAX_DELIVERIES, failures, lastFailure)));
+        return true;
+    }
+
+    /** Settles a message once its dead letter is durable. Thread-safe. */
+    void deadLetter(StoredMessage stored, DropReason reason, int failures, String detail) {
+        long offset = stored.offset();
+        DeadLetter letter = new DeadLetter(
+                stored.message(), reason, failures, detail, context.wallClock().millis());
+        context.deadLetters().accept(letter, () -> loop.execute(() -> settle(offset, Settlement.dropped(reason))));
+    }
+
+    void settle(long offset, Settlement settlement) {
+        forget(offset);
+        store.settle(offset, settlement);
+    }
+
+    private void remember(DeliveryState message) {
+        histories.put(message.offset, message);
+        if (histories.size() > MAX_HISTORIES) {
+            forget(histories.keySet().iterator().next());
+        }
+    }
+
+    private void forget(long offset) {
+        histories.remove(offset);
+        retries.remove(offset);
+    }
+
+    private long backOff(int waits) {
+        long interval = settings.redispatchInterval().toNanos();
+        return interval >= MAX_BACK_OFF ? interval : Math.min(MAX_BACK_OFF, interval << Math.min(waits, 20));
+    }
+
+    private void hold(DeliveryState message) {
+        remember(message);
+        held.add(message);
+        scheduleRetry();
+    }
+
+    private void scheduleRetry() {
+        retryTimer.cancel(false);
+        held.untilNextIsDue(loop.nanoTime()).ifPresent(delay -> retryTimer = loop.schedule(delay, this::retryDue));
+    }
+
+    private void retryDue() {
+        for (DeliveryState message : held.takeDue(loop.nanoTime())) {
+            message.nextRound();
+            store.retry(message.offset);
+        }
+        scheduleRetry();
+        onRetryDue.run();
+    }
+
+    private void report(DeliveryState message, String cause) {
+        Retry earlier = retries.get(message.offset);
+        retries.put(
+                message.offset, new Retry(message, earlier == null ? loop.nanoTime() : earlier.firstNanos(), cause));
+    }
+
+    boolean isRetrying() {
+        return !retries.isEmpty();
+    }
+
+    /** The last failure of a message that has been retried for some time; null if there is none. */
+    @Nullable
+    String lastingFailure() {
+        long now = loop.nanoTime();
+        for (Iterator<Retry> all = retries.values().iterator(); all.hasNext(); ) {
+            Retry retry = all.next();
+            if (now - retry.message().retryAtNanos < 2 * MAX_BACK_OFF) {
+                return now - retry.firstNanos() < MAX_WAIT_FOR_OTHERS ? null : retry.cause();
+            }
+            // The store has dropped it, or it has no consumer any more.
+            all.remove();
+        }
+        return null;
+    }
+}

@@ -1,0 +1,57 @@
+package dev.mqttdq.response.queue;
+
+import dev.mqttdq.message.Labelled;
+
+/**
+ * One condition of a message queue. The labels are text, because a newer release may add others.
+ *
+ * @param kind The condition, such as {@code stalled}
+ * @param severity {@code critical}, {@code warning}, or {@code notice}, which is not a problem
+ * @param message The cause, and what to do
+ */
+public record QueueFinding(String kind, String severity, String message) {
+
+    public enum Severity implements Labelled {
+        CRITICAL,
+        WARNING,
+        NOTICE
+    }
+
+    /** Drops are only warnings, because they have an alert of their own. */
+    public enum Kind implements Labelled {
+        DROPPING(Severity.WARNING),
+        DROPPING_DEAD_LETTERS(Severity.WARNING),
+        SOURCE_LOSS(Severity.CRITICAL),
+        NOT_RUNNING(Severity.CRITICAL),
+        FULL(Severity.CRITICAL),
+        STORAGE(Severity.CRITICAL),
+        SOURCE(Severity.CRITICAL),
+        PAUSED(Severity.CRITICAL),
+        SILENT_SUBSCRIPTIONS(Severity.CRITICAL),
+        STALLED(Severity.WARNING),
+        RETRYING(Severity.WARNING),
+        DEAD_LETTERS(Severity.WARNING),
+        NO_CONSUMERS(Severity.NOTICE),
+        // An absent device causes these two.
+        GROUP_STALLED(Severity.NOTICE),
+        GROUP_LIMIT(Severity.NOTICE);
+
+        private final Severity severity;
+
+        Kind(Severity severity) {
+            this.severity = severity;
+        }
+
+        public QueueFinding with(String message) {
+            return new QueueFinding(label(), severity.label(), message);
+        }
+    }
+
+    public boolean has(Kind other) {
+        return kind.equals(other.label());
+    }
+
+    public boolean has(Severity other) {
+        return severity.equals(other.label());
+    }
+}
