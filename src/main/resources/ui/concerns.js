@@ -37,7 +37,7 @@ export function ofBridge(bridge) {
   const {name, since, full_at: full, drained_at: through, losing, dead_letters: dead} = bridge;
   return {
     names: [name], place: addressOf.bridge, tone, since, full, through, dead, waiting: waiting(bridge),
-    lost: losing && !KEPT.includes(losing.reason) ? losing.per_minute : 0,
+    lost: losing && !bridge.loss_ended && !KEPT.includes(losing.reason) ? losing.per_minute : 0,
     what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
     todo: bridge.advice,
   };

@@ -14,13 +14,20 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param lastDeadLetter Topic and reason of the latest dead letter since startup; null if there is none
  * @param losing Rate and reason of message loss; null if there was none in the last five minutes
  * @param droppingDeadLetters Whether dead letters were dropped at queue.dead_letter_bytes in the last five minutes
+ * @param lossEnded Whether the reported loss has stopped
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record LossReport(
         long deadLetters,
         @Nullable String lastDeadLetter,
         @Nullable Losing losing,
-        boolean droppingDeadLetters) {
+        boolean droppingDeadLetters,
+        boolean lossEnded) {
+
+    public LossReport(
+            long deadLetters, @Nullable String lastDeadLetter, @Nullable Losing losing, boolean droppingDeadLetters) {
+        this(deadLetters, lastDeadLetter, losing, droppingDeadLetters, false);
+    }
 
     public static final LossReport NONE = new LossReport(0, null, null, false);
 
@@ -29,6 +36,11 @@ public record LossReport(
                 deadLetters + other.deadLetters,
                 lastDeadLetter == null ? other.lastDeadLetter : lastDeadLetter,
                 either(losing, other.losing, Losing::plus),
-                droppingDeadLetters || other.droppingDeadLetters);
+                droppingDeadLetters || other.droppingDeadLetters,
+                (lossEnded || other.lossEnded) && !continues() && !other.continues());
+    }
+
+    private boolean continues() {
+        return !lossEnded && (losing != null || droppingDeadLetters);
     }
 }

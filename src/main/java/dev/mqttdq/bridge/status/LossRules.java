@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class LossRules {
 
     private static final String LOSING = "Messages are being lost: ";
+    private static final String LOST = "Messages were lost: ";
 
     /** @param warning null if the bridge itself has dropped the messages */
     record Loss(String sentence, String advice, @Nullable SourceWarning warning) {}
@@ -23,17 +24,21 @@ final class LossRules {
         LossReport report = bridge.losses();
         Losing losing = report.losing();
         if (losing != null && !Losses.makesDeadLetters(losing.reason())) {
-            return dropped(losing.reason());
+            return dropped(losing.reason()).describe(losing.reason(), report.lossEnded());
         }
         if (losing != null && report.deadLetters() == 0 && report.lastDeadLetter() != null) {
-            return new Loss(
-                    LOSING + losing.reason() + " (they cannot be delivered, and queue.dead_letter_bytes keeps none)",
-                    "Fix the cause that the log names, and raise queue.dead_letter_bytes",
-                    null);
+            return new Cause(
+                            "they cannot be delivered, and queue.dead_letter_bytes keeps none",
+                            "they could not be delivered, and queue.dead_letter_bytes kept none",
+                            "Fix the cause that the log names, and raise queue.dead_letter_bytes")
+                    .describe(losing.reason(), report.lossEnded());
         }
         if (report.droppingDeadLetters()) {
             return new Loss(
-                    LOSING + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
+                    report.lossEnded()
+                            ? LOST + "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped"
+                            : LOSING
+                                    + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
                     "Raise queue.dead_letter_bytes",
                     null);
         }
@@ -50,35 +55,44 @@ final class LossRules {
     }
 
     /** The reason is a label, because a newer peer may send one that this release does not know. */
-    private static Loss dropped(String reason) {
+    private static Cause dropped(String reason) {
         return switch (reason) {
             case "overflow" ->
-                dropped(
-                        reason,
+                new Cause(
                         "the queue has reached queue.max_total_bytes, so its oldest messages are dropped",
+                        "the queue reached queue.max_total_bytes, so its oldest messages were dropped",
                         "Raise queue.max_total_bytes, or restore or speed up delivery to the remote");
             case "too_large" ->
-                dropped(
-                        reason,
+                new Cause(
                         "they exceed the source's max_packet_size or the heap's limit",
+                        "they exceeded the source's max_packet_size or the heap's limit",
                         "Raise max_packet_size or the heap size, or send smaller messages");
             case "loop" ->
-                dropped(reason, "they have reached max_hops", "Remove the loop between the bridges, or raise max_hops");
+                new Cause(
+                        "they have reached max_hops",
+                        "they reached max_hops",
+                        "Remove the loop between the bridges, or raise max_hops");
             case "corrupt" ->
-                dropped(
-                        reason,
+                new Cause(
                         "a file in queue.base_dir is damaged",
+                        "a file in queue.base_dir was damaged",
                         "Check the log for the lost messages, and the volume for faults");
             case "unmatched" ->
-                dropped(
-                        reason,
+                new Cause(
                         "the source delivers topics that filter_topic does not match",
+                        "the source delivered topics that filter_topic does not match",
                         "Check the topics in the log, and whether the source rewrites them");
-            default -> dropped(reason, "the log names their topics", "Check drop_by_reason and the log");
+            default ->
+                new Cause(
+                        "the log names their topics", "the log names their topics", "Check drop_by_reason and the log");
         };
     }
 
-    private static Loss dropped(String reason, String cause, String advice) {
-        return new Loss(LOSING + reason + " (" + cause + ")", advice, null);
+    private record Cause(String present, String past, String advice) {
+
+        Loss describe(String reason, boolean ended) {
+            String sentence = ended ? LOST + reason + " (" + past + ")" : LOSING + reason + " (" + present + ")";
+            return new Loss(sentence, advice, null);
+        }
     }
 }
