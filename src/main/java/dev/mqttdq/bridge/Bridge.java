@@ -205,6 +205,7 @@ final class Bridge implements Running {
             // The listener has no subscriptions for receipts, and its PUBACK proves as much.
             unbatcher.listenOnly(
                     settings.batch().listenOnly() || settings.source().isListener());
+            unbatcher.follow(ingress.move());
             unbatcher.start();
         }
         connectors.start();

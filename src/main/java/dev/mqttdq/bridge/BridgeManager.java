@@ -70,9 +70,14 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         this.context = context;
         drains = new OrphanDrains(context);
         copies = new OrphanCopies(context);
+        context.sessions().findMovesWith(new TopicMoves(context, this::followed, this::isLeavingSource)::begin);
         // Registered before startup, so that the API never shows an incomplete list.
         addMissing(followed());
         configurations.addListener(this);
+    }
+
+    private boolean isLeavingSource(String name) {
+        return remains().stream().anyMatch(progress -> progress.name().equals(name));
     }
 
     private void addMissing(Configuration configuration) {

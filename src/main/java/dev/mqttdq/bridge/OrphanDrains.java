@@ -173,6 +173,9 @@ final class OrphanDrains {
                 close();
                 throw e;
             }
+            if (unbatcher != null) {
+                unbatcher.follow(flow.adapter().move());
+            }
             flow.adapter().leave();
             flow.start();
         }

@@ -1,17 +1,24 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.SelectionHistory.Topics;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.VersionedProperties;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores which messages each bridge accepts, for {@link OrphanDrains}: a removed bridge has no settings left. */
+/**
+ * Stores which messages each bridge accepts and has accepted, for {@link TopicMoves} and for {@link OrphanDrains}: a
+ * removed bridge has no settings left. Earlier releases ignore the keys of the history.
+ */
 final class StoredSelections {
 
     private static final Logger log = LoggerFactory.getLogger(StoredSelections.class);
@@ -31,6 +38,49 @@ final class StoredSelections {
     }
 
     void save(String bridge, Selection selection) {
+        try {
+            save(bridge, history(bridge, selection));
+        } catch (StorageException e) {
+            warn(bridge, e);
+        }
+    }
+
+    void save(String bridge, SelectionHistory history) {
+        try {
+            VersionedProperties document = encode(history);
+            if (!document.properties().equals(read(bridge))) {
+                document.write(catalog, key(bridge));
+            }
+        } catch (StorageException e) {
+            warn(bridge, e);
+        }
+    }
+
+    /** Does not wait for a shared catalog, and leaves a later edit alone. */
+    void finishMove(String bridge, SelectionHistory history) {
+        var unused = catalog.update(key(bridge), document -> {
+                    VersionedProperties stored =
+                            VersionedProperties.parse(document, catalog.locate(key(bridge)), UNBATCH_VERSION);
+                    boolean unchanged =
+                            stored.properties().equals(encode(history).properties());
+                    return unchanged || document.isEmpty()
+                            ? encode(history.finished()).encode()
+                            : document.get();
+                })
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        warn(bridge, failure);
+                    }
+                });
+    }
+
+    /** A full disk must not stop the bridge that would drain it. */
+    private static void warn(String bridge, Throwable failure) {
+        log.warn("Bridge {}: cannot save its filters: {}; retrying at its next start", bridge, failure.getMessage());
+    }
+
+    private static VersionedProperties encode(SelectionHistory history) {
+        Selection selection = history.current();
         Properties stored = new Properties();
         stored.setProperty("filter", join(selection.filter()));
         stored.setProperty("excluded", join(selection.excluded()));
@@ -41,20 +91,69 @@ final class StoredSelections {
         if (selection.unbatch()) {
             stored.setProperty("unbatch", "true");
         }
-        try {
-            if (!stored.equals(read(bridge))) {
-                new VersionedProperties(selection.unbatch() ? UNBATCH_VERSION : VERSION, stored)
-                        .write(catalog, key(bridge));
-            }
-        } catch (StorageException e) {
-            // A full disk must not stop the bridge that would drain it.
-            log.warn("Bridge {}: cannot save its filters: {}; retrying at its next start", bridge, e.getMessage());
+        for (int i = 0; i < history.formers().size(); i++) {
+            stored.setProperty(
+                    "former." + i + ".filter", join(history.formers().get(i).filter()));
+            stored.setProperty(
+                    "former." + i + ".excluded", join(history.formers().get(i).excluded()));
         }
+        setUnlessEmpty(stored, "moving", history.moving() ? "true" : "");
+        setUnlessEmpty(stored, "neighbours", String.join(",", history.neighbours()));
+        setUnlessEmpty(stored, "bystanders", String.join(",", history.bystanders()));
+        setUnlessEmpty(stored, "inherited", history.inherited());
+        return new VersionedProperties(selection.unbatch() ? UNBATCH_VERSION : VERSION, stored);
+    }
+
+    private static void setUnlessEmpty(Properties target, String name, String value) {
+        if (!value.isEmpty()) {
+            target.setProperty(name, value);
+        }
+    }
+
+    /** The history up to this selection, whether that was saved or not. */
+    SelectionHistory history(String bridge, Selection current) {
+        return history(bridge).map(stored -> stored.followedBy(current)).orElse(SelectionHistory.of(current));
+    }
+
+    Optional<SelectionHistory> history(String bridge) {
+        Properties stored = read(bridge);
+        if (stored.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(decode(stored));
+        } catch (IllegalArgumentException e) {
+            log.warn("Bridge {}: {} is damaged: {}; replacing it", bridge, catalog.locate(key(bridge)), e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private static SelectionHistory decode(Properties stored) {
+        List<Topics> formers = new ArrayList<>();
+        for (int i = 0; stored.containsKey("former." + i + ".filter"); i++) {
+            formers.add(new Topics(
+                    split(stored.getProperty("former." + i + ".filter", "")),
+                    split(stored.getProperty("former." + i + ".excluded", ""))));
+        }
+        return new SelectionHistory(
+                selection(stored),
+                formers,
+                stored.containsKey("moving"),
+                list(stored, "neighbours"),
+                list(stored, "bystanders"),
+                stored.getProperty("inherited", ""));
+    }
+
+    private static List<String> list(Properties stored, String name) {
+        return stored.containsKey(name) ? List.of(stored.getProperty(name, "").split(",")) : List.of();
     }
 
     /** Accepts everything if an earlier release last ran the bridge. */
     Selection load(String bridge) {
-        Properties stored = read(bridge);
+        return selection(read(bridge));
+    }
+
+    private static Selection selection(Properties stored) {
         return new Selection(
                 split(stored.getProperty("filter", "#")),
                 split(stored.getProperty("excluded", "")),

@@ -39,6 +39,7 @@ public final class IngressAdapter extends SourceAdapter {
 
     private final Receiver receiver;
     private final SessionHandover sessions;
+    private final MoveWatch moveWatch;
 
     /**
      * @param budget bounds the messages that are received and not yet stored
@@ -52,10 +53,11 @@ public final class IngressAdapter extends SourceAdapter {
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
         super(subscription, store, runtime, enqueued, monitor);
-        context = SessionContext.of(subscription, store, runtime, budget, monitor);
+        context = SessionContext.of(subscription, store, runtime, budget, monitor, move());
 
         receiver = new Receiver(context, filter, enqueued, this::session, window);
         sessions = new SessionHandover(subscription, context, receiver);
+        moveWatch = new MoveWatch(context, receiver, subscription.source().isLocal());
     }
 
     private SourceSession session() {
@@ -190,6 +192,7 @@ public final class IngressAdapter extends SourceAdapter {
             }
             if (isRunning()) {
                 session().check();
+                moveWatch.check(sessions.state());
                 scheduleCheck();
             }
         });

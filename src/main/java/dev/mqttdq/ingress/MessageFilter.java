@@ -8,6 +8,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.store.DropReason;
@@ -31,6 +32,7 @@ final class MessageFilter {
 
     private final LocalSubscription subscription;
     private final SessionStore sessions;
+    private final TopicMove move;
     private final EnqueueCounter enqueued;
     private final SourceMonitor monitor;
     private final LongSupplier nanoTime;
@@ -47,11 +49,13 @@ final class MessageFilter {
     MessageFilter(
             LocalSubscription subscription,
             SessionStore sessions,
+            TopicMove move,
             EnqueueCounter enqueued,
             SourceMonitor monitor,
             ClientRuntime runtime) {
         this.subscription = subscription;
         this.sessions = sessions;
+        this.move = move;
         this.enqueued = enqueued;
         this.monitor = monitor;
         nanoTime = runtime.loop()::nanoTime;
@@ -80,7 +84,7 @@ final class MessageFilter {
     boolean accepts(InboundPublish publish, boolean includeOwn) {
         Selection wanted = subscription.wanted();
         String topic = publish.topic();
-        if (wanted.excludes(topic) || overlaps.isDuplicate(publish)) {
+        if ((wanted.excludes(topic) && !move.keeps(topic, topic)) || overlaps.isDuplicate(publish)) {
             return false;
         }
         if (publish.skipped() != null) {
@@ -117,13 +121,21 @@ final class MessageFilter {
      */
     private boolean acceptsUnmatched(String topic) {
         Selection wanted = subscription.wanted();
+        if (move.keeps(topic, topic)) {
+            return true;
+        }
         if (earlierFilters.matches(topic)) {
             // While configurations differ, an earlier filter may be the one that another instance wants. A queue at the
             // broker deletes an acknowledged message for all its consumers.
-            return !sessions.mayUnsubscribe()
+            boolean needed = !sessions.mayUnsubscribe()
                     || Stream.of(wanted.filter(), earlierFilters)
                             .flatMap(filters -> filters.all().stream())
                             .anyMatch(filter -> TopicFilter.isBrokerQueue(filter.value()));
+            if (!needed) {
+                enqueued.drop(
+                        DropReason.FILTER_REMOVED, topic, "its filter was removed, and has moved to no other bridge");
+            }
+            return needed;
         }
         if (wanted.filter().mayDeliverRewritten(topic)) {
             return !wanted.excluded().matchesWithoutDots(topic);

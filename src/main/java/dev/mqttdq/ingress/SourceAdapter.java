@@ -6,6 +6,7 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,7 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     final LocalSubscription subscription;
     final EventLoop loop;
     final MessageFilter filter;
+    private final TopicMove move;
     final CommitWindow window;
 
     private final RepeatedWarning slowStorage;
@@ -43,11 +45,16 @@ public abstract class SourceAdapter extends MessageProducerSupport {
         this.subscription = subscription;
         loop = runtime.loop();
         slowStorage = new RepeatedWarning(loop::nanoTime);
-        filter = new MessageFilter(subscription, store, enqueued, monitor, runtime);
+        move = store.beginMove(subscription);
+        filter = new MessageFilter(subscription, store, move, enqueued, monitor, runtime);
         window = new CommitWindow(
                 loop,
                 subscription.source().receiveMaximum(),
                 batch -> sendMessage(new GenericMessage<>(new Arrival.Batch(batch))));
+    }
+
+    public TopicMove move() {
+        return move;
     }
 
     public abstract IngressState state();

@@ -54,7 +54,9 @@ public enum DropReason implements Labelled {
     /** A bridge with {@code unbatch} received a batch that is damaged, too large or of an unknown format. */
     INVALID_BATCH,
     /** Its Message Expiry Interval ran out only because the system clock stepped. */
-    CLOCK_STEP;
+    CLOCK_STEP,
+    /** The source held it for a filter that was removed, and that has moved to no other bridge. */
+    FILTER_REMOVED;
 
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, GROUP_LIMIT, MAX_DELIVERIES, KEY_FAILED)));

@@ -113,6 +113,7 @@ enum Finding {
             "The remote refuses some messages, which are being retried",
             "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
     CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
+    MOVE_PENDING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A move of topics cannot finish", null),
     CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
 
     private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";

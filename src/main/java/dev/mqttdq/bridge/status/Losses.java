@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
+import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.QueueCounters;
@@ -27,6 +28,7 @@ public final class Losses {
     private static final Set<DropReason> INTENDED = EnumSet.of(
             DropReason.EXPIRED,
             DropReason.PURGED,
+            DropReason.FILTER_REMOVED,
             DropReason.ORPHANED,
             DropReason.DELETED,
             DropReason.REPLACED,
@@ -77,6 +79,21 @@ public final class Losses {
     /** Whether messages that are dropped for this reason become dead letters. */
     static boolean makesDeadLetters(String reason) {
         return DEAD_LETTER_REASONS.contains(reason);
+    }
+
+    /** @param letters null if the bridge is not running */
+    public synchronized LossReport report(@Nullable DeadLetters letters, long nanoTime) {
+        Losing losing = now(nanoTime);
+        boolean ongoing = losing != null
+                && recent.values().stream()
+                        .filter(series -> makesDeadLetters(series.reason) == makesDeadLetters(losing.reason()))
+                        .anyMatch(series -> nanoTime - series.lastNanos < LimitDrops.ONGOING.toNanos());
+        if (letters == null) {
+            return new LossReport(0, null, losing, false, losing != null && !ongoing);
+        }
+        boolean dropping = letters.isDropping(nanoTime);
+        boolean ended = (losing != null || dropping) && !ongoing && !letters.isStillDropping(nanoTime);
+        return new LossReport(letters.count(), letters.last(), losing, dropping, ended);
     }
 
     /** @return null if there was no recent loss */

@@ -221,7 +221,7 @@ public final class StatusRules {
             return Finding.STARTING;
         }
         if (bridge.local() == Local.SUBSCRIBING) {
-            return Finding.SUBSCRIBING;
+            return pendingMove(bridge) == null ? Finding.SUBSCRIBING : Finding.MOVE_PENDING;
         }
         if (bridge.local() == Local.LOOPING) {
             return Finding.LOOPING;
@@ -264,6 +264,9 @@ public final class StatusRules {
         if (clientRefusal(bridge) != null) {
             return Finding.CLIENT_REFUSED;
         }
+        if (pendingMove(bridge) != null) {
+            return Finding.MOVE_PENDING;
+        }
         if (LossRules.of(bridge) != null) {
             return Finding.LOSING;
         }
@@ -305,9 +308,14 @@ public final class StatusRules {
         return bridge.sourceReport().warnings().stream()
                 .filter(warning -> warning.degraded()
                         && !ClientProblems.isRefusal(warning)
+                        && !warning.equals(pendingMove(bridge))
                         && !warning.equals(waitingPublishers(bridge)))
                 .findFirst()
                 .orElse(null);
+    }
+
+    private static @Nullable SourceWarning pendingMove(BridgeSnapshot bridge) {
+        return warning(bridge, SourceMonitor.Kind.MOVE_PENDING.label());
     }
 
     private static @Nullable SourceWarning waitingPublishers(BridgeSnapshot bridge) {
@@ -342,6 +350,7 @@ public final class StatusRules {
             case SUBSCRIBING -> warning(bridge, SourceMonitor.Kind.SESSION_RESUMING.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
             case PUBLISHERS_WAIT -> waitingPublishers(bridge);
+            case MOVE_PENDING -> pendingMove(bridge);
             case CLIENT_REFUSED -> clientRefusal(bridge);
             default -> null;
         };

@@ -19,6 +19,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.store.Append;
@@ -105,6 +106,7 @@ public final class Unbatcher {
 
     private boolean busy = true;
     private volatile boolean stopped;
+    private volatile TopicMove move = TopicMove.NONE;
     private volatile long maxPartitionBytes = Long.MAX_VALUE;
     private volatile BooleanSupplier storeQos0 = () -> true;
 
@@ -154,6 +156,11 @@ public final class Unbatcher {
             // Later, so that the batches of one read share a commit.
             loop.execute(this::commitNext);
         });
+    }
+
+    /** Keeps the excluded messages that are moving to another bridge. */
+    public void follow(TopicMove topics) {
+        move = topics;
     }
 
     /** The condition is evaluated for each QoS 0 message. */
@@ -393,7 +400,7 @@ public final class Unbatcher {
                 if (senderKeeps && !space.fits(topic, partition, bytes)) {
                     return i;
                 }
-                if (accepts(message)) {
+                if (accepts(topic, message)) {
                     space.add(topic, partition, bytes);
                     writes.incrementAndGet();
                     appends.get(partition).add(new Append(message, key, listener(message, received.atNanos)));
@@ -402,9 +409,9 @@ public final class Unbatcher {
             return at.length;
         }
 
-        private boolean accepts(BridgeMessage message) {
+        private boolean accepts(String batchTopic, BridgeMessage message) {
             Selection wanted = subscription.wanted();
-            if (wanted.excludes(message.topic())) {
+            if (wanted.excludes(message.topic()) && !move.keeps(batchTopic, message.topic())) {
                 return false;
             }
             if (wanted.site() != null

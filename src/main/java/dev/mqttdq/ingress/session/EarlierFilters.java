@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
@@ -28,6 +29,7 @@ final class EarlierFilters {
     private final SessionStore store;
     private final ReceiveBudget budget;
     private final Intake intake;
+    private final TopicMove move;
     private final List<String> filters;
 
     /** @param filters as they appear in SUBSCRIBE */
@@ -35,6 +37,7 @@ final class EarlierFilters {
         this.subscription = subscription;
         store = context.store();
         budget = context.budget();
+        move = context.move();
         this.intake = intake;
         this.filters = filters;
     }
@@ -81,7 +84,7 @@ final class EarlierFilters {
             store.confirmOnly(subscription);
             return;
         }
-        if (!store.mayUnsubscribe() || !store.revoke(subscription.clientId(), filters)) {
+        if (!store.mayUnsubscribe() || !move.awaited().isEmpty() || !store.revoke(subscription.clientId(), filters)) {
             round.schedule(POLL, () -> unsubscribe(round));
             return;
         }

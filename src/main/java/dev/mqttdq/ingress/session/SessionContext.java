@@ -4,6 +4,7 @@ import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 
@@ -14,15 +15,17 @@ public record SessionContext(
         ReceiveBudget budget,
         SourceMonitor monitor,
         BrokerDropWatch dropWatch,
-        RetainedMessages retained) {
+        RetainedMessages retained,
+        TopicMove move) {
 
     public static SessionContext of(
             LocalSubscription subscription,
             SessionStore store,
             ClientRuntime runtime,
             ReceiveBudget budget,
-            SourceMonitor monitor) {
+            SourceMonitor monitor,
+            TopicMove move) {
         BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store.dropBaselines(), runtime);
-        return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages());
+        return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages(), move);
     }
 }

@@ -39,6 +39,10 @@ final class SessionDrain {
     }
 
     void begin(Round round) {
+        if (!context.move().awaited().isEmpty()) {
+            round.schedule(QUIET_PERIOD, () -> begin(round));
+            return;
+        }
         store.leaving(subscription);
         // Only a session that relies on its stored grants has to wait for the disk.
         if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))

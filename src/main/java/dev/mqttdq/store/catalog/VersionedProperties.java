@@ -56,7 +56,7 @@ public record VersionedProperties(int version, Properties properties) {
         catalog.write(key, encode(), Catalog.Durability.DURABLE);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         ByteArrayOutputStream document = new ByteArrayOutputStream();
         try {
             properties.store(document, "version=" + version);

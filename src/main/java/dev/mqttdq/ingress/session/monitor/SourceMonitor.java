@@ -38,6 +38,7 @@ public final class SourceMonitor {
         RECEIPT_FAILED(true),
         SHARED_SUBSCRIPTION_UNVERIFIED(false),
         HANDOVER_INCOMPLETE(false),
+        MOVE_PENDING(false),
         QOS_DOWNGRADED(false),
         SESSION_EXPIRY_REDUCED(false),
         SPARKPLUG_REORDERED(false),
@@ -180,6 +181,20 @@ public final class SourceMonitor {
                             + " is full and has queue.when_full = wait, which holds up the topics that both receive",
                     "Restore delivery at bridge " + fullBridge
                             + ", raise its queue.max_total_bytes, or remove its queue.when_full");
+        }
+    }
+
+    /** @param bridges have not subscribed to the topics that move to them; none clears the warning */
+    public void moveAwaits(List<String> bridges) {
+        if (bridges.isEmpty()) {
+            clear(Kind.MOVE_PENDING);
+        } else {
+            String names = String.join(", ", bridges);
+            warn(
+                    Kind.MOVE_PENDING,
+                    true,
+                    "this bridge keeps receiving its former topics until they are subscribed by " + names,
+                    "Fix the problem that the status of " + names + " reports");
         }
     }
 

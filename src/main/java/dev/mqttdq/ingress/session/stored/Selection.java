@@ -44,9 +44,14 @@ public record Selection(
         return filter.matches(topic) && !excludes(topic);
     }
 
-    /** Whether the configuration excludes the topic. Receipts concern only the two ends of one batched link. */
+    /** Whether the topic is skipped although it may match. */
     public boolean excludes(String topic) {
-        return excluded.matches(topic) || Receipt.isTopic(topic) || topic.endsWith(PROBE_SUFFIX);
+        return excluded.matches(topic) || isInternal(topic);
+    }
+
+    /** Whether no bridge forwards the topic. Receipts concern only the two ends of one batched link. */
+    public static boolean isInternal(String topic) {
+        return Receipt.isTopic(topic) || topic.endsWith(PROBE_SUFFIX);
     }
 
     /**

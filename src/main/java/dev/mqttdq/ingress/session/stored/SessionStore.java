@@ -4,6 +4,7 @@ import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +67,7 @@ public final class SessionStore {
     private final StoredProperties exclusive;
 
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
+    private volatile Function<LocalSubscription, TopicMove> moves = any -> TopicMove.NONE;
     private volatile Runnable onSaveFailure = () -> {};
     private Map<String, List<String>> clientIdsByBridge = Map.of();
     private long indexedModifications = -1;
@@ -141,6 +144,25 @@ public final class SessionStore {
     public void deferWritesWith(Executor delayed) {
         entries.deferWith(delayed);
         dropBaselines.deferWith(delayed);
+    }
+
+    public void findMovesWith(Function<LocalSubscription, TopicMove> finder) {
+        moves = finder;
+    }
+
+    /** Call it once for each inbound flow, on the thread that creates it. */
+    public TopicMove beginMove(LocalSubscription subscription) {
+        return subscription.source().isListener() ? TopicMove.NONE : moves.apply(subscription);
+    }
+
+    /** The filters that a server has granted to the sessions of a bridge, without their share group. */
+    public synchronized List<TopicFilter> grantedFilters(String bridge, String server) {
+        List<String> granted = clientIds(bridge, server).stream()
+                .flatMap(key -> lines(key).stream().skip(BRIDGE + 1))
+                .filter(line -> !line.startsWith(UNCONFIRMED))
+                .map(SessionStore::filter)
+                .toList();
+        return LocalSubscription.withoutShareGroup(granted).all();
     }
 
     public SessionOwners owners() {

@@ -1,0 +1,77 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.ingress.session.Intake;
+import dev.mqttdq.ingress.session.SessionContext;
+import dev.mqttdq.message.TopicMove;
+import java.util.List;
+
+/**
+ * Reports a {@link TopicMove} that cannot finish, and finishes one when the session has caught up. MQTT does not mark
+ * the end of a backlog, so that takes a silence or, with steady traffic, a long time of reading. Belongs to the
+ * session's loop.
+ */
+final class MoveWatch {
+
+    private static final int WARN_AFTER_SECONDS = 10;
+    private static final int QUIET_SECONDS = 5;
+    private static final int READING_SECONDS = 600;
+
+    /** A reload leaves only a short backlog at a local broker. */
+    private static final int READING_SECONDS_AFTER_RELOAD = 30;
+
+    /** Messages per second from which a local broker may be sending a backlog. */
+    private static final int BACKLOG_RATE = 1_000;
+
+    private final SessionContext context;
+    private final Intake intake;
+    private boolean expectsShortBacklog;
+    private long lastArrivals;
+    private int waitingSeconds;
+    private int unsubscribedSeconds;
+    private int quietSeconds;
+    private int readingSeconds;
+    private int slowReadingSeconds;
+
+    MoveWatch(SessionContext context, Intake intake, boolean localSource) {
+        this.context = context;
+        this.intake = intake;
+        expectsShortBacklog = localSource && context.move().isFromReload();
+    }
+
+    /** Call it once a second. */
+    void check(IngressState session) {
+        TopicMove move = context.move();
+        if (move.isFinished()) {
+            return;
+        }
+        long arrived = intake.arrivals() - lastArrivals;
+        lastArrivals += arrived;
+        List<String> awaited = move.awaited();
+        waitingSeconds = awaited.isEmpty() || !session.connected() ? 0 : waitingSeconds + 1;
+        context.monitor().moveAwaits(waitingSeconds >= WARN_AFTER_SECONDS ? awaited : List.of());
+        if (!session.subscribed() || context.budget().isShut()) {
+            quietSeconds = 0;
+            expectsShortBacklog &= ++unsubscribedSeconds < QUIET_SECONDS;
+        } else if (!awaited.isEmpty()) {
+            quietSeconds = 0;
+            readingSeconds = 0;
+            slowReadingSeconds = 0;
+        } else if (hasCaughtUp(arrived)) {
+            move.finish();
+        }
+    }
+
+    private boolean hasCaughtUp(long arrived) {
+        boolean quiet = arrived == 0 && intake.isIdle();
+        quietSeconds = quiet ? quietSeconds + 1 : 0;
+        // A session that waits for the disk makes no progress.
+        if (quiet || arrived > 0) {
+            readingSeconds++;
+            slowReadingSeconds = arrived < BACKLOG_RATE ? slowReadingSeconds + 1 : 0;
+        }
+        return quietSeconds >= QUIET_SECONDS
+                || readingSeconds >= READING_SECONDS
+                || (expectsShortBacklog && slowReadingSeconds >= READING_SECONDS_AFTER_RELOAD);
+    }
+}

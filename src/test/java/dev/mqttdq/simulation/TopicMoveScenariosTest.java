@@ -1,0 +1,201 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Splits and merges bridges while devices publish. */
+class TopicMoveScenariosTest {
+
+    private static final String EXCLUDE_WEST = "exclude_topic = \"a/west/#\"";
+    private static final String WHOLE = bridge("one", "a/#", "");
+    private static final String WEST = bridge("two", "a/west/#", "");
+    private static final String SPLIT = bridge("one", "a/east/#", "") + WEST;
+    private static final String EXCLUDED = bridge("one", "a/#", EXCLUDE_WEST) + WEST;
+    private static final String MERGED = bridge("one", "a/#", "renamed_from = two");
+
+    private final List<String> published = new ArrayList<>();
+    private ScriptedSite site;
+
+    private static String bridge(String name, String filter, String more) {
+        return """
+                bridges.%s { remote = cloud, filter_topic = "%s", remote_topic = "${topic}"
+                  pool_size = 1, buffer_pool_size = 1, %s }
+                """.formatted(name, filter, more);
+    }
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"one, a/east/#, ''", "one, a/#, " + EXCLUDE_WEST, "new, a/east/#, renamed_from = one"})
+    void aSplitWhileStoppedForwardsTheBacklogOfTheSession(String name, String filter, String more) {
+        site.start(WHOLE);
+        site.stop();
+        publish();
+
+        site.start(bridge(name, filter, more) + WEST);
+
+        assertAllDeliveredAndNoMoreDuplicates();
+    }
+
+    @Test
+    void theStatusNamesAMoveThatCannotFinishAlsoAfterACrash() throws IOException {
+        site.start(WHOLE);
+        site.local.refused.add("a/west/#");
+        site.reload(SPLIT);
+        site.crash();
+        site.start(SPLIT);
+        publish();
+        site.run();
+
+        assertThat(site.cloud.values("#")).containsAll(published);
+        assertThat(site.bridge("one").statusReason()).contains("A move of topics cannot finish", "subscribed by two");
+
+        site.local.refused.clear();
+        assertAllDeliveredAndNoMoreDuplicates();
+        assertThat(site.bridge("one").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void anExclusionAppliesAfterHalfAMinuteOfSteadyTrafficAndAfterARestart() {
+        site.start(WHOLE);
+        site.reload(EXCLUDED);
+        for (int second = 0; second < 35; second++) {
+            publish();
+            site.run(ofSeconds(1));
+        }
+        site.stop();
+        site.local.publish("a/west/late", "once");
+        site.start(EXCLUDED);
+
+        assertThat(site.cloud.values("a/west/late")).containsExactly("once");
+    }
+
+    @Test
+    void aRemovedBridgeStaysSubscribedUntilTheWidenedOneIs() {
+        site.start(SPLIT);
+        site.local.refused.add("a/#");
+        site.reload(WHOLE);
+        site.run();
+        publish();
+        site.local.refused.clear();
+        site.run(Duration.ofMinutes(10));
+        assertThat(site.local.clientIds()).noneMatch(id -> id.contains("two"));
+
+        site.reload(MERGED);
+
+        assertAllDeliveredAndNoMoreDuplicates();
+    }
+
+    @Test
+    void aTopicThatMovesNowhereStopsAtOnceAndIsCounted() {
+        String archive = "remotes.archive.server = \"127.0.0.1:1\"\n"
+                + bridge("archive", "a/#", "remote = archive, remote_topic = \"archive/${topic}\"");
+        site.start(WHOLE + archive);
+        site.stop();
+        publish();
+        site.local.publish("a/east/secret", "excluded");
+
+        site.start(bridge("one", "a/east/#", "exclude_topic = \"a/east/secret\"") + archive);
+
+        assertThat(site.cloud.values("a/#")).containsExactly("east0");
+        assertThat(site.bridge("one").counts().dropByReason()).containsEntry("filter_removed", 1L);
+    }
+
+    static IntStream seeds() {
+        return IntStream.range(0, Integer.getInteger("moves.seeds", 20));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("slow")
+    @Tag("simulation")
+    void randomEditsWithCrashesOutagesAndRefusalsLoseNothing(int seed) throws IOException {
+        Random random = new Random(new Random(seed).nextLong());
+        List<String> layouts = List.of(
+                SPLIT,
+                EXCLUDED,
+                MERGED,
+                bridge("one", "a/west/#", "") + bridge("two", "a/east/#", ""),
+                bridge("one", "a/west/#", "") + bridge("two", "a/#", EXCLUDE_WEST),
+                WHOLE + bridge("two", "b/#", ""));
+        site.local.supportsV5 = random.nextBoolean();
+        site.clustered = site.local.supportsV5 && random.nextInt(3) == 0;
+        site.start(WHOLE);
+        for (int edit = 0; edit < 8; edit++) {
+            String layout = layouts.get(random.nextInt(layouts.size()));
+            site.local.refused.clear();
+            site.local.refused.add(List.of("a/west/#", "a/#", "none", "none").get(random.nextInt(4)));
+            site.loopback.setState(random.nextInt(5) == 0 ? Link.State.REFUSING : Link.State.UP);
+            publish();
+            int kind = random.nextInt(3);
+            if (kind == 0) {
+                site.reload(layout);
+            } else {
+                if (kind == 1) {
+                    site.stop();
+                } else {
+                    site.crash();
+                }
+                publish();
+                site.begin(layout);
+            }
+            // From a millisecond to half a minute, so that the next edit meets each stage of a move.
+            for (int step = 0, steps = random.nextInt(16); step < steps; step++) {
+                publish();
+                site.run(ofMillis(1L << step));
+            }
+        }
+        site.local.refused.clear();
+        site.loopback.setState(Link.State.UP);
+
+        assertAllDeliveredAndNoMoreDuplicates();
+    }
+
+    private void publish() {
+        for (String side : List.of("east", "west")) {
+            String value = side + published.size();
+            published.add(value);
+            site.local.publish("a/" + side + "/x", value);
+        }
+    }
+
+    private void assertAllDeliveredAndNoMoreDuplicates() {
+        site.run(Duration.ofMinutes(10));
+        Set<String> missing = new HashSet<>(published);
+        site.cloud.values("#").forEach(missing::remove);
+        assertThat(missing).isEmpty();
+
+        site.local.publish("a/east/last", "east");
+        site.local.publish("a/west/last", "west");
+        site.run();
+        assertThat(site.cloud.values("a/+/last")).containsExactlyInAnyOrder("east", "west");
+    }
+}
