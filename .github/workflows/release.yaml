@@ -29,6 +29,8 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update && apt-get install -y --no-install-recommends openjdk-17-jdk-headless maven
+      - name: Check the build date
+        run: packaging/check-build-date
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -25,8 +25,8 @@ final class QueueBench {
         Path directory = Files.createTempDirectory("queue-bench");
         try {
             switch (mode) {
-                case "rates" -> new QueueRatesBench(directory, size.orElse(30_000)).besideRabbitMq();
-                case "groups" -> new QueueRatesBench(directory, size.orElse(100_000)).withGroups();
+                case "rates" -> new QueueRatesBench(directory, size.orElse(20_000)).besideRabbitMq();
+                case "groups" -> new QueueRatesBench(directory, size.orElse(50_000)).withGroups();
                 case "fleet" -> new DeviceQueuesBench(directory, size.orElse(100_000)).fleet();
                 case "create" -> new DeviceQueuesBench(directory, size.orElse(500)).create();
                 case "idle" -> new DeviceQueuesBench(directory, size.orElse(1_000)).idle();

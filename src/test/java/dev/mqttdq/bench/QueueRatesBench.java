@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** The throughput of one warm queue. Two subjects take turns, and each ratio is computed within a turn. */
 final class QueueRatesBench {
 
-    private static final int WARM_UP_TURNS = Scale.of(4, 0);
+    private static final int WARM_UP_TURNS = Scale.of(8, 0);
     private static final int TURNS = Scale.of(5, 1);
     private static final int TOPICS = 1_000;
     private static final int WORKERS = 10;
@@ -148,9 +148,9 @@ final class QueueRatesBench {
             Callable<double[]> first,
             Callable<double[]> second)
             throws Exception {
+        second.call();
         for (int turn = 0; turn < WARM_UP_TURNS; turn++) {
             first.call();
-            second.call();
         }
         double[][] own = new double[TURNS][];
         double[][] peer = new double[TURNS][];
