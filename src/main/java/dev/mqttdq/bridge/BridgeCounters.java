@@ -6,7 +6,6 @@ import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BridgeWarnings;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
-import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.Losses;
 import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.bridge.status.Outlook;
@@ -198,11 +197,7 @@ final class BridgeCounters {
                         retries),
                 buffers,
                 connectors,
-                new LossReport(
-                        deadLetters == null ? 0 : deadLetters.count(),
-                        deadLetters == null ? null : deadLetters.last(),
-                        losses.now(nanoTime.getAsLong()),
-                        deadLetters != null && deadLetters.isDropping(nanoTime.getAsLong())),
+                losses.report(deadLetters, nanoTime.getAsLong()),
                 Outlook.UNKNOWN,
                 local,
                 problem,
