@@ -2,8 +2,14 @@ package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -32,6 +38,11 @@ public final class SessionEntries {
     private final String document;
     private final StoredProperties main;
     private final StoredProperties shared;
+
+    /** The lifecycle looks up every bridge and queue in each pass, while their sessions change the entries. */
+    private final Map<String, Set<String>> keysByBridge = new HashMap<>();
+
+    private long indexedModifications = -1;
 
     SessionEntries(StoredProperties main, Catalog catalog, String document, Consumer<String> onFailure) {
         this.main = main;
@@ -67,12 +78,55 @@ public final class SessionEntries {
     }
 
     /** @param value null to remove the entry */
-    void put(String key, @Nullable String value) {
-        if (value != null && onlyAdds(get(key), value)) {
+    synchronized void put(String key, @Nullable String value) {
+        String before = get(key);
+        if (value != null && onlyAdds(before, value)) {
             document(key).putLazily(key, value);
         } else {
             document(key).put(key, value);
         }
+        // After any other change, the next lookup rebuilds the index.
+        if (value != null
+                && !value.equals(before)
+                && (before == null || bridgeOf(before).equals(bridgeOf(value)))
+                && modifications() == indexedModifications + 1) {
+            index(key, value);
+            indexedModifications++;
+        }
+    }
+
+    synchronized List<String> keysOf(String bridge) {
+        return List.copyOf(keysByBridge().getOrDefault(bridge, Set.of()));
+    }
+
+    synchronized List<String> keysContaining(String part) {
+        List<String> found = new ArrayList<>();
+        for (Set<String> keys : keysByBridge().values()) {
+            for (String key : keys) {
+                if (key.contains(part)) {
+                    found.add(key);
+                }
+            }
+        }
+        return found;
+    }
+
+    private Map<String, Set<String>> keysByBridge() {
+        long now = modifications();
+        if (now != indexedModifications) {
+            keysByBridge.clear();
+            names().forEach(key -> index(key, Objects.requireNonNullElse(get(key), "")));
+            indexedModifications = now;
+        }
+        return keysByBridge;
+    }
+
+    private void index(String key, String entry) {
+        keysByBridge.computeIfAbsent(bridgeOf(entry), bridge -> new TreeSet<>()).add(key);
+    }
+
+    private static String bridgeOf(String entry) {
+        return entry.lines().skip(1).findFirst().orElse("");
     }
 
     /** Whether a change only adds a session or grants. If a crash undoes it, the session just subscribes again. */

@@ -10,12 +10,34 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SessionEntriesTest {
+
+    @Test
+    void theIndexFollowsEveryChange(@TempDir Path directory) {
+        Catalog catalog = new DiskCatalog(directory);
+        SessionEntries entries = new SessionEntries(
+                new StoredProperties(catalog, "s", 3, Assertions::fail), catalog, "s", Assertions::fail);
+        Random random = new Random(1);
+        for (int step = 0; step < 100; step++) {
+            entries.put(
+                    "c" + random.nextInt(4),
+                    random.nextInt(4) == 0 ? null : "server\nb" + random.nextInt(2) + "\n" + random.nextInt(2) + " t");
+            if (random.nextBoolean()) {
+                assertThat(entries.keysContaining("c")).containsExactlyInAnyOrderElementsOf(entries.names());
+                assertThat(entries.keysOf("b0"))
+                        .containsExactlyInAnyOrderElementsOf(entries.names().stream()
+                                .filter(key -> String.valueOf(entries.get(key)).contains("b0"))
+                                .toList());
+            }
+        }
+    }
 
     @Test
     void amongManySessionsAGrantIsSavedLaterAndItsWithdrawalAtOnce(@TempDir Path directory) {
