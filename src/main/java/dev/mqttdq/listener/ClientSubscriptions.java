@@ -231,10 +231,10 @@ final class ClientSubscriptions {
     boolean authorize(Access access) {
         for (QueueSubscription subscription : subscriptions.values()) {
             Set<QueueTopic.Scope> scopes = access.scopes(client, subscription.topic());
-            if (isDenied(subscription.topic(), scopes)) {
+            // A change of the queue alone only silences a subscription.
+            if (subscription.allow(scopes) && isDenied(subscription.topic(), scopes)) {
                 return false;
             }
-            subscription.allow(scopes);
         }
         return true;
     }

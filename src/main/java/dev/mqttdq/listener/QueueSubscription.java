@@ -80,13 +80,14 @@ final class QueueSubscription implements Subscriber {
         return topic;
     }
 
-    /** Applies changed ACL rules. */
-    void allow(Set<QueueTopic.Scope> scopes) {
+    /** Applies the ACL rules, and returns whether their result has changed. */
+    boolean allow(Set<QueueTopic.Scope> scopes) {
         boolean changed = !scopes.equals(allowed);
         allowed = scopes;
         if (changed && attachment != null) {
             attachment.scopesChanged();
         }
+        return changed;
     }
 
     @Override

@@ -29,7 +29,7 @@ class QueuesApiTest {
 
     private static final String NOTHING = "{\"messages\":0,\"bytes\":0,\"bytes_on_disk\":0,\"oldest_age_ms\":0,"
             + "\"subscribers\":0,\"silent\":0,\"inflight\":0,\"enqueued\":0,\"delivered\":0,\"acked\":0,\"rejected\":0,"
-            + "\"replaced\":0,\"expired\":0,\"dropped\":0,\"local_connected\":true}";
+            + "\"replaced\":0,\"expired\":0,\"dropped\":0,\"local_connected\":true,\"dead_letters\":0,\"findings\":[]}";
 
     @Autowired
     private FakeQueues queues;
@@ -350,10 +350,11 @@ class QueuesApiTest {
                         FakeQueues.findings("no space left")));
 
         assertThat(JSON.readTree(get("/queue/a").body()).path("stats").toString())
-                .isEqualTo("{\"messages\":1,\"bytes\":2,\"bytes_on_disk\":3,\"oldest_age_ms\":4,\"subscribers\":5,"
-                        + "\"silent\":6,\"inflight\":7,\"enqueued\":8,\"delivered\":9,\"acked\":10,\"rejected\":11,"
-                        + "\"replaced\":12,\"expired\":13,\"dropped\":14,\"local_connected\":false,"
-                        + "\"problem\":\"no space left\"}");
+                .isEqualTo(
+                        "{\"messages\":1,\"bytes\":2,\"bytes_on_disk\":3,\"oldest_age_ms\":4,\"subscribers\":5,"
+                                + "\"silent\":6,\"inflight\":7,\"enqueued\":8,\"delivered\":9,\"acked\":10,\"rejected\":11,"
+                                + "\"replaced\":12,\"expired\":13,\"dropped\":14,\"local_connected\":false,"
+                                + "\"problem\":\"no space left\",\"dead_letters\":0,\"findings\":[{\"kind\":\"storage\",\"severity\":\"critical\",\"message\":\"no space left\"}]}");
     }
 
     @ParameterizedTest

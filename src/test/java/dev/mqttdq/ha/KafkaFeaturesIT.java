@@ -9,6 +9,8 @@ import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
@@ -248,6 +250,41 @@ class KafkaFeaturesIT {
         eventually(
                 () -> assertThat(KafkaCluster.shared().topics("features.queue")).hasSizeLessThan(topics));
         eventually(() -> assertThat(site.local.log()).containsPattern("as mqtt-dq-queue.jobs.* c1"));
+    }
+
+    @Test
+    void groupsSurviveATakeover() {
+        site.any().process().queues().createRegular("fleet", "fleet/#", "\"group_levels\": 2");
+        try (WireClient publisher = WireClient.mqtt5(site.local.port(), "commander")) {
+            // Large enough for stored tags.
+            for (int i = 0; i < 120; i++) {
+                publisher.publish("fleet/" + i % 3 + "/" + i, "x".repeat(200_000), 1, 1);
+                publisher.nextReply(MqttMessageType.PUBACK, 1);
+            }
+        }
+        eventually(
+                () -> assertThat(site.any().queue("fleet").at("/stats/messages").asInt())
+                        .isEqualTo(120));
+        Instance owner = site.named(site.any().queue("fleet").path("node"));
+        Instance other = site.other(owner);
+        try (WireClient device = WireClient.mqtt5(other.listenerPort, "device")) {
+            device.subscribe("$queue/fleet/fleet/1/#");
+            assertThat(device.nextPublish().variableHeader().topicName()).isEqualTo("fleet/1/1");
+            owner.process().kill();
+            eventually(
+                    () -> assertThat(other.queue("fleet").at("/stats/inflight").asInt(0))
+                            .isOne());
+
+            for (int i = 1; i < 120; i += 3) {
+                MqttPublishMessage command = device.nextPublish();
+                assertThat(command.variableHeader().topicName()).isEqualTo("fleet/1/" + i);
+                device.puback(command, 0);
+            }
+        }
+        other.process().queues().delete("fleet");
+        owner.start().awaitReady();
+        awaitOk("a");
+        awaitOk("b");
     }
 
     @Test

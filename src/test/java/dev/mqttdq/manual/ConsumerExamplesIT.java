@@ -12,10 +12,15 @@ import dev.mqttdq.testkit.WireClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The manual's consumers with a short keep-alive, and with jobs that each last until the test creates a file. */
 @Tag("slow")
@@ -52,17 +57,64 @@ class ConsumerExamplesIT {
                 "import os, time\n" + PAGE.blocks("python").get(0).replace(job, job + wait));
     }
 
-    private void consume(String interpreter, String file, String program) throws Exception {
+    /** Ten prefetched jobs take longer than the timeout, and each of the first workers is stopped during a job. */
+    @ParameterizedTest
+    @ValueSource(strings = {"js", "python"})
+    void aRollingDeploymentRunsEachJobOnce(String language) throws Exception {
         int port = Ports.free();
-        ServiceProcess.Builder builder =
-                ServiceProcess.builder(file, directory.resolve("data")).inside().config("""
+        boolean js = language.equals("js");
+        String interpreter = js ? "node" : Programs.pythonWithPaho().toString();
+        Path program = Files.writeString(
+                directory.resolve(js ? "consumer.mjs" : "consumer.py"),
+                PAGE.blocks(language)
+                        .get(0)
+                        .replace("1884", "" + port)
+                        .replace("localhost", "127.0.0.1")
+                        .replace("${payload}`);", "${payload}`); await new Promise(done => setTimeout(done, 1000));")
+                        .replace("decode(), flush=True)", "decode(), flush=True); import time; time.sleep(1)"));
+        Path modules = Files.createSymbolicLink(directory.resolve("node_modules"), Programs.mqttJsModules());
+        Path started = directory.resolve("started.txt");
+        ProcessBuilder worker = new ProcessBuilder(interpreter, program.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(started.toFile()));
+        List<Process> workers = new ArrayList<>();
+        try (ServiceProcess service = service(
+                                language, port, "ack_timeout = 4s, max_deliveries = 3, unsubscribe_grace = 30s")
+                        .packaged()
+                        .start()
+                        .awaitReady();
+                WireClient publisher = WireClient.mqtt5(port, "publisher")) {
+            IntStream.rangeClosed(1, 40).forEach(job -> publisher.publish("orders/" + job, "" + job, 1, job));
+            workers.addAll(List.of(worker.start(), worker.start()));
+            service.queues().await("orders", counts -> counts.subscribers() == 2 && counts.acked() >= 6);
+            workers.forEach(Process::destroy);
+            workers.addAll(List.of(worker.start(), worker.start()));
+            service.queues().await("orders", counts -> counts.acked() == 40 && counts.subscribers() == 2);
+            workers.subList(2, 4).forEach(Process::destroy);
+
+            await().until(() -> workers.stream().noneMatch(Process::isAlive));
+            assertThat(workers).extracting(Process::exitValue).containsOnly(0);
+            assertThat(Files.readAllLines(started)).hasSize(40).doesNotHaveDuplicates();
+        } finally {
+            workers.forEach(Process::destroyForcibly);
+            Files.delete(modules);
+        }
+    }
+
+    private ServiceProcess.Builder service(String name, int port, String queueSettings) {
+        return ServiceProcess.builder(name, directory.resolve("data")).config("""
                 defaults = v2
-                queues.declare.orders { source = listener, topic_filter = "orders/#" }
+                queues.declare.orders { source = listener, topic_filter = "orders/#", %s }
                 listener {
                   port = %d, allow_anonymous = true, users.worker = "{noop}secret"
                   rules = [{ allow = true, topics = ["$queue/#"] }, { allow = true, publish = true, topics = ["#"] }]
                 }
-                """.formatted(port));
+                """.formatted(queueSettings, port));
+    }
+
+    private void consume(String interpreter, String file, String program) throws Exception {
+        int port = Ports.free();
+        ServiceProcess.Builder builder = service(file, port, "").inside();
         try (TcpProxy link = TcpProxy.to(port);
                 UserShell shell = new UserShell(directory, Map.of())) {
             Files.writeString(

@@ -228,6 +228,31 @@ class TutorialsIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void messageGroups() throws Exception {
+        try (Mosquitto broker = Mosquitto.started();
+                UserShell shell = shell()) {
+            ports.put("1883", broker.port());
+            ManualPage page = withFreePorts("docs/queues/message-groups.md");
+            List<String> steps = page.blocks("sh");
+            assertThat(steps).hasSize(6);
+            Files.writeString(
+                    directory.resolve("fleet.conf"), page.blocks("hocon").get(0));
+            shell.startJobs(steps.get(0));
+            awaitMetric("mqtt_dq_queue_local_connected", 2);
+            await().until(() -> Ports.accepts(port("1884")));
+            shell.run(steps.get(1));
+            awaitMetric("mqtt_dq_queue_enqueued_total", 5);
+
+            assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
+            assertThat(shell.run(steps.get(3))).containsPattern("(?m)^devices/pump-4 +1 .* 0$");
+            shell.run(steps.get(4));
+            assertThat(shell.run(steps.get(5))).contains("devices/pump-3/old/valve close", "Deleted queue pump-3");
+        }
+    }
+
     /** Follows the quick start up to its last step. */
     private ManualPage fillQueues(Mosquitto broker, UserShell shell) throws Exception {
         ports.put("1883", broker.port());

@@ -125,6 +125,30 @@ class OneQueueIT {
         assertThat(nodes).noneMatch(node -> node.queues().exists(queue));
     }
 
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void aGroupAndTheGracePeriodWorkAtAnotherInstance() {
+        String queue = nameAt(nodes.get(1), "commands");
+        nodes.get(0).queues().createRegular(queue, "fleet/#", "\"group_levels\": 2, \"unsubscribe_grace\": \"5m\"");
+        publish("fleet/a/cmd", 2);
+        publish("fleet/b/cmd", 2);
+        String topic = "$share/" + queue + "/fleet/b/#";
+        try (WireClient device = WireClient.mqtt5(nodes.get(2).awaitListener(), "device")) {
+            device.subscribe(topic);
+            MqttPublishMessage first = device.nextPublish();
+            assertThat(first.variableHeader().topicName()).isEqualTo("fleet/b/cmd");
+            device.unsubscribe(topic);
+            nodes.get(0).queues().await(queue, counts -> counts.subscribers() == 0 && counts.enqueued() == 4);
+            device.puback(first, 0);
+            nodes.get(0).queues().await(queue, counts -> counts.acked() == 1);
+        }
+        assertThat(ServiceProcess.parse(nodes.get(0).queues().send("GET", "/queue/" + queue + "/groups", ""))
+                        .findValuesAsString("messages"))
+                .containsExactly("2", "1");
+        nodes.get(1).queues().delete(queue);
+    }
+
     private static List<String> names(QueueNode node) {
         List<String> names = new ArrayList<>();
         ServiceProcess.parse(node.queues().send("GET", "/queues", ""))
