@@ -239,9 +239,9 @@ public final class BrokerDropWatch {
                 || polling
                 || !isPersistent()
                 || !hasMosquittoCounter()
-                || isForwarded(TOPIC)
                 || idleSeconds == MAX_IDLE_POLL_SECONDS
-                || secondsSincePoll < (source.isLocal() ? LOCAL_POLL_SECONDS : REMOTE_POLL_SECONDS)) {
+                || secondsSincePoll < pollSeconds()
+                || isForwarded(TOPIC)) {
             return;
         }
         polling = true;
@@ -250,6 +250,11 @@ public final class BrokerDropWatch {
             polled.subscribe(TOPIC, 0, Qos.AT_MOST_ONCE, SEND_RETAINED, suback -> {});
             unsubscribe(polled, List.of(TOPIC), () -> polling &= polled != connection);
         });
+    }
+
+    /** Hundreds of queues may be waiting for their next message, and each has a session. */
+    private int pollSeconds() {
+        return source.isLocal() && idleSeconds < REMOTE_POLL_SECONDS ? LOCAL_POLL_SECONDS : REMOTE_POLL_SECONDS;
     }
 
     private String howToObserve() {
