@@ -849,3 +849,28 @@ tests:
               summary: A removed replica of dq still holds messages or a broker session
               description: Keep its volume, and raise replicaCount again until its backlog has drained. GET /status names the replica.
               runbook: docs/operations/alerts.md#mqttdqreplicanotdrained
+
+  - name: absent devices raise no alert, but dead letters and a stuck message do
+    interval: 1m
+    input_series:
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="absent"}', values: 2x730}
+      - {series: 'mqtt_dq_queue_subscribers{instance="a", queue="absent"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_messages{instance="a", queue="absent"}', values: 1+1x730}
+      - {series: 'mqtt_dq_queue_limit_messages{instance="a", queue="absent"}', values: 900x730}
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="some-absent"}', values: 2x730}
+      - {series: 'mqtt_dq_queue_subscribers{instance="a", queue="some-absent"}', values: 5x730}
+      - {series: 'mqtt_dq_queue_oldest_age_seconds{instance="a", queue="some-absent"}', values: 0+60x730}
+      - {series: 'mqtt_dq_queue_acked_total{instance="a", queue="some-absent"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="failing"}', values: 2x730}
+      - {series: 'mqtt_dq_queue_stalled{instance="a", queue="failing"}', values: 1x730}
+      - {series: 'mqtt_dq_queue_dead_letters{instance="a", queue="failing"}', values: 3x730}
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="plain"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_subscribers{instance="a", queue="plain"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_messages{instance="a", queue="plain"}', values: 1x730}
+    promql_expr_test:
+      - eval_time: 725m
+        expr: count by (alertname, queue) (ALERTS{alertstate="firing", queue!=""})
+        exp_samples:
+          - {labels: '{alertname="MqttDqQueueDeadLetters", queue="failing"}', value: 1}
+          - {labels: '{alertname="MqttDqQueueMessageStuck", queue="failing"}', value: 1}
+          - {labels: '{alertname="MqttDqQueueNotConsumed", queue="plain"}', value: 1}

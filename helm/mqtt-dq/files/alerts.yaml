@@ -281,6 +281,7 @@ groups:
           mqtt_dq_queue_oldest_age_seconds > 900
           and on (instance, queue) mqtt_dq_queue_subscribers > 0
           and on (instance, queue) increase(mqtt_dq_queue_acked_total[15m]) == 0
+          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
         for: 5m
         labels:
           severity: warning
@@ -289,8 +290,30 @@ groups:
           description: Consumers are connected but acknowledge nothing. Check whether they hang, reject messages or limit the packet size.
           runbook: docs/operations/alerts.md#mqttdqqueuestalled
 
+      - alert: MqttDqQueueMessageStuck
+        expr: mqtt_dq_queue_stalled == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A consumer of message queue {{ $labels.queue }} hangs, or a message keeps failing
+          description: Read the queue's problem. Fix the consumer, or set ack_timeout and max_deliveries.
+          runbook: docs/operations/alerts.md#mqttdqqueuemessagestuck
+
+      - alert: MqttDqQueueDeadLetters
+        expr: max by (instance, queue) (mqtt_dq_queue_dead_letters) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Message queue {{ $labels.queue }} has {{ $value }} dead letters
+          description: Inspect them in the web UI, fix the cause, then resend or delete them.
+          runbook: docs/operations/alerts.md#mqttdqqueuedeadletters
+
       - alert: MqttDqQueueNotConsumed
-        expr: mqtt_dq_queue_subscribers == 0 and on (instance, queue) mqtt_dq_queue_messages > 0
+        expr: >-
+          mqtt_dq_queue_subscribers == 0 and on (instance, queue) mqtt_dq_queue_messages > 0
+          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
         for: 12h
         labels:
           severity: info
@@ -306,6 +329,7 @@ groups:
           or predict_linear(mqtt_dq_queue_bytes[1h], 4 * 3600) > mqtt_dq_queue_limit_bytes)
           unless on (instance, queue) (mqtt_dq_queue_messages / mqtt_dq_queue_limit_messages > 0.9
           or mqtt_dq_queue_bytes / mqtt_dq_queue_limit_bytes > 0.9)
+          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
         for: 10m
         labels:
           severity: warning

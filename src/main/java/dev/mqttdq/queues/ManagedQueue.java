@@ -48,6 +48,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     /** What is reported while the queue does not run. */
     private volatile PartitionSnapshot lastStored = PartitionSnapshot.empty(null, false);
 
+    private volatile long lastDeadLetters;
+
     ManagedQueue(QueueDefinition definition, CommonQueueSettings environment, QueueContext context) {
         this.definition = definition;
         this.environment = environment;
@@ -93,12 +95,16 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected void keepFigures() {
-        whereItRuns(queue -> lastStored = queue.stored());
+        whereItRuns(queue -> {
+            lastStored = queue.stored();
+            lastDeadLetters = queue.deadLetters().count();
+        });
     }
 
     @Override
     protected void restoreCounters() {
         super.restoreCounters();
+        lastDeadLetters = 0;
         lastStored = PartitionSnapshot.empty(null, false);
     }
 
@@ -273,7 +279,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         counters.drop() - expired - replaced,
                         session.subscribed() && isOwned() && environment.source() != null,
                         assessed.problem(),
-                        letters == null ? 0 : letters.count(),
+                        letters == null ? lastDeadLetters : letters.count(),
                         assessed.findings()),
                 isPaused(),
                 session.notices());
