@@ -107,6 +107,10 @@ public interface Disk {
         }
     }
 
+    default long usedBytes(Path directory) {
+        return directory.toFile().getTotalSpace() - directory.toFile().getFreeSpace();
+    }
+
     default long usableBytes(Path directory) {
         return directory.toFile().getUsableSpace();
     }

@@ -8,9 +8,18 @@ package dev.mqttdq.store;
  */
 public record PartitionId(String bridge, int index) {
 
+    private static final String QUEUE_PREFIX = "$queue/";
+
     /** {@code bridge/index}, as the directory is named below {@code base_dir}. */
     @Override
     public String toString() {
         return bridge + "/" + index;
+    }
+
+    /** Names the bridge or message queue in a sentence. */
+    public String owner() {
+        return bridge.startsWith(QUEUE_PREFIX)
+                ? "queue " + bridge.substring(QUEUE_PREFIX.length())
+                : "bridge " + bridge;
     }
 }

@@ -1,6 +1,7 @@
 package dev.mqttdq.store.engine;
 
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.record.StoredRecord;
 import java.util.List;
@@ -59,6 +60,9 @@ public interface PartitionLog {
 
     /** A live view, changed only by {@link #settle} and {@link #lose}. */
     SettledOffsets settled();
+
+    /** Names the log and its {@linkplain LogStore#volume volume}, for the report of a full volume. Called once. */
+    default void identify(PartitionId id, String volume) {}
 
     /** The offset of the next append. */
     long endOffset();

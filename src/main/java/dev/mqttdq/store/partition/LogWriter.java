@@ -53,6 +53,7 @@ final class LogWriter {
 
     static LogWriter open(PartitionContext context, PartitionLog log, PartitionSettings settings) {
         try {
+            log.identify(context.id(), context.volume());
             return new LogWriter(context, log, settings);
         } catch (RuntimeException | OutOfMemoryError e) {
             try {

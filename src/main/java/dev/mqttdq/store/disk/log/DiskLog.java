@@ -1,6 +1,7 @@
 package dev.mqttdq.store.disk.log;
 
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.DirectoryLock;
@@ -64,6 +65,7 @@ final class DiskLog implements PartitionLog {
             OpenFileBudget openFiles,
             SharedJournals journals,
             UnreadablePages unreadable,
+            VolumeUsage usage,
             long maxSegmentBytes) {}
 
     private final PartitionDirectory directory;
@@ -76,6 +78,9 @@ final class DiskLog implements PartitionLog {
     private final PartitionJournal journal;
     private final SettledOffsets settled;
     private final Segments segments;
+    private final Headroom headroom;
+    private final VolumeUsage volumes;
+    private VolumeUsage.@Nullable Entry usage;
     private PartitionSettings settings;
     private boolean compactionDue = true;
     private long erasedBelow;
@@ -87,6 +92,8 @@ final class DiskLog implements PartitionLog {
         openFiles = context.openFiles();
         maxSegmentBytes = context.maxSegmentBytes();
         clock = context.clock();
+        headroom = new Headroom(directory, clock);
+        volumes = context.usage();
         recovery = new PartitionRecovery(directory, context.unreadable(), clock);
         directory.mark().claim(any -> true);
         lock = DirectoryLock.acquire(directory.path(), directory.disk(), context.inUse());
@@ -132,6 +139,18 @@ final class DiskLog implements PartitionLog {
     }
 
     @Override
+    public void identify(PartitionId id, String volume) {
+        usage = volumes.add(volume, id.owner());
+        updateUsage();
+    }
+
+    private void updateUsage() {
+        if (usage != null) {
+            usage.update(storedBytes());
+        }
+    }
+
+    @Override
     public SettledOffsets settled() {
         return settled;
     }
@@ -163,7 +182,11 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public long maxBatchBytes() {
-        return segmentBytes() / 4;
+        return activeSegmentBytes() / 4;
+    }
+
+    private long activeSegmentBytes() {
+        return Math.min(segmentBytes(), Math.max(MIN_SEGMENT_BYTES, headroom.segmentBytes()));
     }
 
     private long segmentBytes() {
@@ -172,7 +195,7 @@ final class DiskLog implements PartitionLog {
     }
 
     private long idleTailBytes() {
-        return Math.min(IDLE_TAIL_BYTES, segmentBytes() / 2);
+        return Math.min(IDLE_TAIL_BYTES, activeSegmentBytes() / 2);
     }
 
     @Override
@@ -189,10 +212,26 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public CompletableFuture<int[]> append(List<Append> batch) {
-        directory.requireRoom(batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES, false);
+        requireRoom(batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES);
         journal.prepare(segments.endOffset(), settings.syncAlways());
-        return CompletableFuture.completedFuture(
-                segments.append(batch, clock.millis(), segmentBytes(), journalOnlyBytes(), settings.syncAlways()));
+        int[] sizes =
+                segments.append(batch, clock.millis(), activeSegmentBytes(), journalOnlyBytes(), settings.syncAlways());
+        updateUsage();
+        return CompletableFuture.completedFuture(sizes);
+    }
+
+    private void requireRoom(long bytes) {
+        try {
+            headroom.require(bytes, segments.totals().bytes());
+        } catch (StorageException e) {
+            if (usage == null) {
+                throw e;
+            }
+            updateUsage();
+            throw new StorageException(
+                    e.kind(),
+                    e.getMessage() + usage.describeVolume(directory.disk().usedBytes(directory.path())));
+        }
     }
 
     @Override
@@ -224,6 +263,7 @@ final class DiskLog implements PartitionLog {
         settled.add(offset, offset + 1);
         journal.settled(offset, offset + 1);
         segments.settle(offset, bytes);
+        headroom.progressed();
     }
 
     @Override
@@ -244,6 +284,7 @@ final class DiskLog implements PartitionLog {
             segments.deleteReplaced();
             compactionDue = true;
         }
+        updateUsage();
         return CompletableFuture.completedFuture(null);
     }
 
@@ -304,6 +345,7 @@ final class DiskLog implements PartitionLog {
         }
         if (isCompactionDue()) {
             compact(live);
+            updateUsage();
         }
         if (journal.holdsLeftover()) {
             releaseLeftover();
@@ -360,6 +402,9 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public void close() {
+        if (usage != null) {
+            usage.remove();
+        }
         openFiles.release(this);
         try {
             segments.close();

@@ -61,6 +61,7 @@ public final class DiskLogStore implements LogStore {
                 new OpenFileBudget(MemoryBudget.OF_PROCESS.openSegments()),
                 new SharedJournals(disk, sizes.sharedJournalBytes(), linger, clock),
                 unreadable,
+                new VolumeUsage(),
                 sizes.segmentBytes());
     }
 

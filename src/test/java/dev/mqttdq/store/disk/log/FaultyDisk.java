@@ -116,6 +116,12 @@ public final class FaultyDisk implements Disk {
         }
     }
 
+    /** The real volume would make a simulation irreproducible. */
+    @Override
+    public long usedBytes(Path directory) {
+        return 0;
+    }
+
     @Override
     public long usableBytes(Path directory) {
         return usableBytes;
