@@ -142,11 +142,13 @@ function Plan({change, bridges, source}) {
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
   });
   const renamed = Object.entries(change.renamed);
+  const losses = change.losses ?? [];
+  const reconnects = losses.length > 0 ? 'reconnects' : 'reconnects and keeps its backlog';
   const without = (bridges, names) => bridges.filter(name => !names.includes(name));
   const steps = [
     ['Add', without(change.added, Object.keys(change.renamed)), 'new'],
-    ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), 'reconnects and keeps its backlog'],
-    ['Rebuild', change.rebuilt, 'reconnects and keeps its backlog'],
+    ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), reconnects],
+    ['Rebuild', change.rebuilt, reconnects],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
     ['Grant access to', change.users_added ?? [], 'these users can log in to the listener'],
@@ -157,12 +159,13 @@ function Plan({change, bridges, source}) {
   ].filter(([, bridges]) => bridges.length > 0);
   return html`
     <ul class="plan">
+      ${losses.map(loss => html`<li key=${loss} class="bad"><strong>Message loss</strong> ${loss}</li>`)}
       ${steps.map(([step, bridges, remark]) => html`
         <li key=${step} class=${step.startsWith('Purge') ? 'bad' : ''}>
           <strong>${step}</strong> <b>${bridges.join(', ')}</b> <small>${remark}</small>
         </li>`)}
       ${steps.length === 0 && html`<li>No bridge is affected.</li>`}
-      ${change.notices.map(notice => html`<li key=${notice}>${notice}</li>`)}
+      ${without(change.notices, losses).map(notice => html`<li key=${notice}>${notice}</li>`)}
     </ul>
     <p>${source} will be updated. YAML files lose their comments. The last ten versions are kept.</p>`;
 }

@@ -12,6 +12,7 @@ import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -305,5 +306,10 @@ public final class DeliveredMessages {
                 measure(range, new Span(page.next, span.end), maxAge, before.plus(page.entries), result);
             }
         });
+    }
+
+    /** The copies as they are stored, with their delivery time as the arrival. */
+    public StoredMessages stored() {
+        return new StoredMessages(List.of(partition));
     }
 }

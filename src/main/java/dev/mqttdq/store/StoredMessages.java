@@ -95,6 +95,11 @@ public final class StoredMessages {
         return new Page(found, next.partition < partitions.size() ? next : null);
     }
 
+    /** One for each partition. */
+    public List<DropEstimate> estimates() {
+        return partitions.stream().map(DropEstimate::new).toList();
+    }
+
     /**
      * Deletes those of the messages that are not dispatched, and returns their number.
      *

@@ -74,6 +74,7 @@ class ConfigurationController {
             List<String> usersAdded,
             List<String> passwordsChanged,
             List<String> permissionsWidened,
+            List<String> losses,
             List<String> notices) {}
 
     record Versions(List<Version> versions) {}
@@ -165,9 +166,13 @@ class ConfigurationController {
                 change.access().usersAdded(),
                 change.access().passwordsChanged(),
                 change.access().permissionsWidened(),
-                Stream.concat(
-                                Stream.concat(messagesOf(before, change), change.access().notices().stream()),
+                change.losses(),
+                Stream.of(
+                                change.losses().stream(),
+                                messagesOf(before, change),
+                                change.access().notices().stream(),
                                 change.notices().stream().map(Notice::text))
+                        .flatMap(texts -> texts)
                         .toList()));
     }
 

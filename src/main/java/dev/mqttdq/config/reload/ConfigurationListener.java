@@ -18,6 +18,11 @@ public interface ConfigurationListener {
         return List.of();
     }
 
+    /** Describes the stored messages that the reserved candidate would drop. Called before {@link #release}. */
+    default List<String> losses() {
+        return List.of();
+    }
+
     /**
      * Frees the resources of {@link #reserve} that {@link #configurationChanged} has not taken over. Follows every
      * reservation on the same thread, whether the candidate was applied, rejected or only previewed.

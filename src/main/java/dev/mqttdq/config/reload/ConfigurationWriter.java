@@ -66,6 +66,7 @@ public final class ConfigurationWriter {
      * @param renamed the former name of each bridge that takes over a backlog, by its new name
      * @param removed the settings that leave the file, apart from whole bridges
      * @param access how it widens access to the listener
+     * @param losses the stored messages that its limits drop
      * @param notices warnings and errors about the new configuration
      */
     public record Change(
@@ -74,6 +75,7 @@ public final class ConfigurationWriter {
             Map<String, String> renamed,
             List<String> removed,
             AccessChanges access,
+            List<String> losses,
             List<Notice> notices) {}
 
     /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
@@ -228,6 +230,7 @@ public final class ConfigurationWriter {
                     change.renamed(),
                     change.removed(),
                     change.access(),
+                    change.losses(),
                     Stream.concat(change.notices().stream(), problems).toList());
         });
     }
@@ -372,6 +375,9 @@ public final class ConfigurationWriter {
                         Collections.unmodifiableMap(renamed),
                         removed,
                         access,
+                        service.properties().listeners().stream()
+                                .flatMap(listener -> listener.losses().stream())
+                                .toList(),
                         notices));
     }
 

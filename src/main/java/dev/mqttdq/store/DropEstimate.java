@@ -1,0 +1,128 @@
+package dev.mqttdq.store;
+
+import dev.mqttdq.message.AgeClock;
+import dev.mqttdq.message.BridgeMessage;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Estimates how many messages of a partition a lower limit would drop. It reads a bounded number of them, so its
+ * methods may block and throw {@link StorageException}. Not thread-safe.
+ */
+public final class DropEstimate {
+
+    /** A hung disk must not hold up a reload for long. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private static final int WINDOWS = 20;
+    private static final int WINDOW_MESSAGES = 1_000;
+    private static final long WINDOW_BYTES = 1 << 20;
+
+    /** Segment files are up to this much larger than their records. */
+    private static final double FILE_OVERHEAD = 1.1;
+
+    private final PartitionQueue partition;
+    private final PartitionSnapshot stored;
+
+    DropEstimate(PartitionQueue partition) {
+        this.partition = partition;
+        stored = partition.snapshot();
+    }
+
+    public long messages() {
+        return stored.messages();
+    }
+
+    public long aboveCount(long maxMessages) {
+        return Math.max(0, messages() - maxMessages);
+    }
+
+    public long aboveRecordBytes(long maxBytes) {
+        return above(stored.liveBytes(), maxBytes);
+    }
+
+    public long aboveFileBytes(long maxBytes) {
+        return above(Math.min(stored.bytesOnDisk(), (long) (stored.liveBytes() * FILE_OVERHEAD)), maxBytes);
+    }
+
+    private long above(long bytes, long maxBytes) {
+        return bytes <= maxBytes ? 0 : share(bytes - maxBytes, bytes);
+    }
+
+    private long share(long part, long whole) {
+        return (long) Math.ceil((double) messages() * part / Math.max(part, whole));
+    }
+
+    /** Assumes that the messages are in the order of their arrival, and spread evenly over their offsets. */
+    public long olderThan(Duration age, InstantSource clock) {
+        long latest = clock.millis() - age.toMillis();
+        long old = leadingOffsets(message -> AgeClock.corrected(clock, message.arrivedAtMillis()) <= latest);
+        return old == 0 ? 0 : share(old, leadingOffsets(any -> true));
+    }
+
+    /** The messages beyond this many with the same key. */
+    public long abovePerKey(long maxMessages, Function<BridgeMessage, String> key) {
+        // Hashes bound the memory, whatever the length of the keys.
+        Map<UUID, Long> counts = new HashMap<>();
+        long stride = leadingOffsets(any -> true) / WINDOWS;
+        boolean readsAll = messages() <= WINDOWS * WINDOW_MESSAGES && stored.liveBytes() <= WINDOWS * WINDOW_BYTES;
+        long next = stored.firstOffset();
+        long sampled = 0;
+        for (int window = 0; window < WINDOWS; window++) {
+            long from = readsAll ? next : Math.max(next, stored.firstOffset() + window * stride);
+            for (StoredMessage found : read(from, WINDOW_MESSAGES)) {
+                counts.merge(
+                        UUID.nameUUIDFromBytes(key.apply(found.message()).getBytes(StandardCharsets.UTF_8)),
+                        1L,
+                        Long::sum);
+                next = found.offset() + 1;
+                sampled++;
+            }
+        }
+        long seen = counts.values().stream()
+                .mapToLong(count -> Math.max(0, count - maxMessages))
+                .sum();
+        if (sampled == 0 || sampled >= messages()) {
+            return seen;
+        }
+        // The Chao1 estimator infers the unseen keys from those that were seen once and twice.
+        double once = Collections.frequency(counts.values(), 1L);
+        double keys = counts.size() + once * (once - 1) / (2 * (Collections.frequency(counts.values(), 2L) + 1));
+        return Math.max(share(seen, sampled), (long) (messages() - keys * maxMessages));
+    }
+
+    /** Finds by exponential search how many offsets at the start have matching messages. */
+    private long leadingOffsets(Predicate<BridgeMessage> matching) {
+        long step = 1;
+        while (matchesAt(step - 1, matching)) {
+            step *= 2;
+        }
+        long count = step / 2;
+        for (step /= 4; step > 0; step /= 2) {
+            if (matchesAt(count + step - 1, matching)) {
+                count += step;
+            }
+        }
+        return count;
+    }
+
+    private boolean matchesAt(long distance, Predicate<BridgeMessage> matching) {
+        return read(stored.firstOffset() + distance, 1).stream()
+                .map(StoredMessage::message)
+                .anyMatch(matching);
+    }
+
+    private List<StoredMessage> read(long offset, int messages) {
+        return StoredMessages.answer(
+                partition.browse(offset, messages, WINDOW_BYTES).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+    }
+}
