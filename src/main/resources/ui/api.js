@@ -101,6 +101,7 @@ export const consumers = name => call('GET', `${QUEUES}queue/${at(name)}/consume
 export const messageGroups = (name, query) => call('GET', `${QUEUES}queue/${at(name)}/groups?${new URLSearchParams(query)}`);
 export const createQueue = queue => call('POST', `${QUEUES}queues`, json(queue));
 export const changeQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}`, json(queue));
+export const previewQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}?dry_run=true`, json(queue));
 export const renameQueue = (name, to) => call('POST', `${QUEUES}queue/${at(name)}/rename?to=${at(to)}`);
 export const pauseQueue = (name, paused) => call('POST', `${QUEUES}queue/${at(name)}/${paused ? 'pause' : 'resume'}`);
 export const deleteQueue = name => call('DELETE', `${QUEUES}queue/${at(name)}`);

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -122,7 +121,6 @@ public final class DropEstimate {
     }
 
     private List<StoredMessage> read(long offset, int messages) {
-        return StoredMessages.answer(
-                partition.browse(offset, messages, WINDOW_BYTES).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+        return StoredMessages.answer(partition.browse(offset, messages, WINDOW_BYTES), TIMEOUT);
     }
 }

@@ -120,8 +120,12 @@ public final class StoredMessages {
      * @throws StorageException if it fails or times out
      */
     public static <T> T answer(CompletableFuture<T> request) {
+        return answer(request, TIMEOUT);
+    }
+
+    static <T> T answer(CompletableFuture<T> request, Duration timeout) {
         try {
-            return StoreFutures.await(request.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+            return StoreFutures.await(request.orTimeout(timeout.toSeconds(), TimeUnit.SECONDS));
         } catch (CompletionException e) {
             throw new StorageException(StorageException.Kind.IO, "timeout while waiting for the disk", e);
         }

@@ -38,20 +38,7 @@ class ClockStepIT {
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local)) {
             link.refuse();
-            ServiceProcess.Builder service = ServiceProcess.builder("clock-step", directory.resolve("data"))
-                    .packaged()
-                    .env("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1")
-                    .env("FAKETIME_TIMESTAMP_FILE", offset.toString())
-                    .env("FAKETIME_CACHE_DURATION", "1")
-                    .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
-                    .env("FAKETIME_FORCE_MONOTONIC_FIX", "0")
-                    .config("""
-                            local.server = "%s"
-                            remotes.cloud.server = "%s"
-                            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", queue.max_age = 1h }
-                            queues.declare.jobs { topic_filter = "a/#", is_lastvalue = false }
-                            queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
-                            """.formatted(local.address(), link.address(), listener));
+            ServiceProcess.Builder service = service(directory, offset, local, link, listener);
             try (ServiceProcess behind = service.start().awaitReady()) {
                 behind.queues().awaitConnected("jobs");
                 await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
@@ -80,5 +67,67 @@ class ClockStepIT {
                 assertThat(restarted.queues().counts("jobs").expired()).isZero();
             }
         }
+    }
+
+    @Test
+    void aStepAfterARestartKeepsTheBacklogAndDeadLettersCommands(@TempDir Path directory) throws IOException {
+        Path offset = Files.writeString(directory.resolve("offset"), "+0d");
+        int listener = Ports.free();
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber cloud = Subscriber.to(remote, "#");
+                Publisher publisher = Publisher.to(local)) {
+            link.refuse();
+            ServiceProcess.Builder service = service(directory, offset, local, link, listener);
+            try (ServiceProcess first = service.start().awaitReady()) {
+                first.queues().awaitConnected("jobs");
+                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                MqttProperties expiring = new MqttProperties();
+                expiring.setMessageExpiryInterval(3_600L);
+                publisher.publish("a/command", 1, false, expiring);
+                publisher.publishEach(100, 1, "a/b");
+                first.status().await("up", stats -> stats.queued() == 101);
+                first.queues().await("jobs", counts -> counts.messages() == 101);
+                first.terminate();
+            }
+            try (ServiceProcess second = service.start().awaitReady()) {
+                WholeFile.write(offset, "+10d");
+                await().until(() -> second.log().contains("The system clock stepped"));
+                link.accept();
+                await().until(() -> second.bridge("up").toString().contains("the system clock stepped"));
+                assertThat(cloud.awaitDistinct(100).arrivals("a/command")).isEmpty();
+                second.status().post("/bridges/up/messages/resend?topic=%23", "");
+                cloud.awaitDistinct(101);
+
+                try (QueueConsumer consumer = QueueConsumer.start(listener, "mqttv5", "$queue/jobs")) {
+                    consumer.awaitLines(100);
+                    await().until(() -> second.queues()
+                            .send("GET", "/queue/jobs", "")
+                            .body()
+                            .contains("clock stepped"));
+                    second.queues().send("POST", "/queue/jobs/messages/resend?topic=%23", "");
+                    consumer.awaitLines(101);
+                }
+            }
+        }
+    }
+
+    private static ServiceProcess.Builder service(
+            Path directory, Path offset, Mosquitto local, TcpProxy link, int listener) {
+        return ServiceProcess.builder("clock-step", directory.resolve("data"))
+                .packaged()
+                .env("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1")
+                .env("FAKETIME_TIMESTAMP_FILE", offset.toString())
+                .env("FAKETIME_CACHE_DURATION", "1")
+                .env("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+                .env("FAKETIME_FORCE_MONOTONIC_FIX", "0")
+                .config("""
+                            local.server = "%s"
+                            remotes.cloud.server = "%s"
+                            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", queue.max_age = 1h }
+                            queues.declare.jobs { topic_filter = "a/#", is_lastvalue = false }
+                            queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
+                            """.formatted(local.address(), link.address(), listener));
     }
 }

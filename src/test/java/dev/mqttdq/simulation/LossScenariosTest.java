@@ -65,6 +65,8 @@ class LossScenariosTest {
                 .startsWith("Raise queue.max_total_bytes")
                 .contains("reachable")
                 .doesNotContain("on disk");
+        site.run(ofSeconds(20));
+        assertThat(site.bridge("up").statusReason()).startsWith("Messages were lost: overflow (the queue reached");
         site.run(ofMinutes(5));
         assertThat(site.bridge("up").statusReason()).startsWith("All connector slots are disconnected");
     }

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -32,7 +33,6 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.stereotype.Component;
 
 /**
@@ -40,7 +40,6 @@ import org.springframework.stereotype.Component;
  * methods belong to the configuration's thread.
  */
 @Component
-@Lazy(false)
 final class LossForecast implements ConfigurationListener {
 
     private static final Logger log = LoggerFactory.getLogger(LossForecast.class);
@@ -141,17 +140,24 @@ final class LossForecast implements ConfigurationListener {
     List<String> ofQueue(MessageQueueSettings present, MessageQueueSettings next) {
         LowerLimits backlog = new LowerLimits();
         backlog.addIf(
-                next.maxMessages() < present.maxMessages(),
+                dropsAbove(next.whenFull(), next.maxMessages()) < dropsAbove(present.whenFull(), present.maxMessages()),
                 "limits.max_message_count",
                 stored -> stored.aboveCount(next.maxMessages()));
         backlog.addIf(
-                next.maxMessageBytes() < present.maxMessageBytes(),
+                dropsAbove(next.whenFull(), next.maxMessageBytes())
+                        < dropsAbove(present.whenFull(), present.maxMessageBytes()),
                 "limits.max_message_bytes",
                 stored -> stored.aboveRecordBytes(next.maxMessageBytes()));
         backlog.addIf(
                 next.retention().compareTo(present.retention()) < 0,
                 "data_retention_period",
                 stored -> stored.olderThan(next.retention(), clock));
+        boolean regrouped = next.groupLevels() != present.groupLevels() && next.maxGroupMessages() < Long.MAX_VALUE;
+        backlog.addIf(
+                next.hasGroups() && (regrouped || next.maxGroupMessages() < present.maxGroupMessages()),
+                "limits.max_group_message_count",
+                stored -> stored.abovePerKey(
+                        next.maxGroupMessages(), message -> Objects.requireNonNull(next.groupOf(message.topic()))));
         LowerLimits letters = new LowerLimits();
         letters.addIf(
                 next.deadLetterBytes() < present.deadLetterBytes(),

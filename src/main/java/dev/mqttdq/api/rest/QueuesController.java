@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
@@ -96,18 +97,21 @@ class QueuesController {
     private final History history;
     private final EtagResponses polled;
     private final QueueRouting routing;
+    private final LossForecast forecast;
 
     QueuesController(
             MessageQueues queues,
             ConfigurationStates configurations,
             History queueHistory,
             EtagResponses polled,
-            QueueRouting routing) {
+            QueueRouting routing,
+            LossForecast forecast) {
         this.queues = queues;
         this.configurations = configurations;
         this.history = queueHistory;
         this.polled = polled;
         this.routing = routing;
+        this.forecast = forecast;
     }
 
     @GetMapping({QUEUES, QUEUES_TOO})
@@ -191,13 +195,28 @@ class QueuesController {
         MessageQueueSettings present = found(name).definition().settings();
         List<String> warnings = new ArrayList<>(ignoreEmqxFields(body));
         EmqxQueueFields.resolveLimitAliases(body, EffectiveConfiguration.queue(present, Map.of()));
-        QueueView updated = queues.update(
-                partial
-                        ? MessageQueueReader.patched(present, body, configured().queues())
-                        : MessageQueueReader.updated(present, body, configured().queues()));
+        MessageQueueSettings wanted = partial
+                ? MessageQueueReader.patched(present, body, configured().queues())
+                : MessageQueueReader.updated(present, body, configured().queues());
+        List<String> losses = forecast.ofQueue(present, wanted);
+        if (isDryRun(request)) {
+            Map<String, Object> unchanged = tree(found(name), freeBytes());
+            unchanged.put("losses", losses);
+            return PluginApi.json(unchanged);
+        }
+        QueueView updated = queues.update(wanted);
+        warnings.addAll(logged(losses));
         warnings.addAll(logged(
                 MessageQueueReader.warnings(body, present, updated.definition().settings())));
         return PluginApi.json(withWarnings(tree(updated, freeBytes()), warnings));
+    }
+
+    private static boolean isDryRun(HttpServletRequest request) {
+        String value = Objects.requireNonNullElse(request.getParameter("dry_run"), "false");
+        if (!value.equals("true") && !value.equals("false")) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "dry_run must be true or false");
+        }
+        return value.equals("true");
     }
 
     @GetMapping({QUEUE, QUEUE_TOO})

@@ -20,7 +20,6 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,8 +68,7 @@ public final class SessionStore {
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private volatile Function<LocalSubscription, TopicMove> moves = any -> TopicMove.NONE;
     private volatile Runnable onSaveFailure = () -> {};
-    private Map<String, List<String>> clientIdsByBridge = Map.of();
-    private long indexedModifications = -1;
+
     /**
      * Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the
      * catalog.
@@ -281,22 +279,10 @@ public final class SessionStore {
 
     /** The sessions of a bridge at a server; more than one only during a {@code SessionHandover}. */
     public synchronized List<String> clientIds(String bridge, String server) {
-        return clientIdsByBridge().getOrDefault(bridge, List.of()).stream()
+        return entries.keysOf(bridge).stream()
                 .filter(clientId -> isAt(server, lines(clientId)))
                 .sorted()
                 .toList();
-    }
-
-    /** Cached, because the lifecycle looks up every bridge and queue in each pass. */
-    private Map<String, List<String>> clientIdsByBridge() {
-        long modifications = entries.modifications();
-        if (modifications != indexedModifications) {
-            clientIdsByBridge = entries.names().stream()
-                    .collect(Collectors.groupingBy(clientId ->
-                            lines(clientId).stream().skip(BRIDGE).findFirst().orElse(UNCLAIMED)));
-            indexedModifications = modifications;
-        }
-        return clientIdsByBridge;
     }
 
     /** Whether the broker should have this session. */
@@ -327,8 +313,8 @@ public final class SessionStore {
     synchronized Optional<String> knownBy(String part, String clientId, String server) {
         return entries.get(clientId) != null
                 ? Optional.empty()
-                : entries.names().stream()
-                        .filter(known -> known.contains(part) && isAt(server, lines(known)))
+                : entries.keysContaining(part).stream()
+                        .filter(known -> isAt(server, lines(known)))
                         .findFirst();
     }
 
