@@ -41,6 +41,7 @@ export function QueueForm({queue, onClose, onSaved}) {
   const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: false});
   const [problem, setProblem] = useState(null);
   const [saving, setSaving] = useState(false);
+  const [confirmed, setConfirmed] = useState(null);
   useEffect(() => dialog.current.showModal(), []);
   const save = async event => {
     event.preventDefault();
@@ -48,6 +49,13 @@ export function QueueForm({queue, onClose, onSaved}) {
     try {
       if (!existing) {
         await adoptV2Defaults();
+      }
+      const {losses = []} = existing && confirmed !== values ? await api.previewQueue(queue.name, body(values)) : {};
+      if (losses.length > 0) {
+        setConfirmed(values);
+        setProblem(`${losses.join('. ')}. Save again to apply it.`);
+        setSaving(false);
+        return;
       }
       const saved = existing ? await api.changeQueue(queue.name, body(values)) : await api.createQueue(body(values));
       onSaved(saved.name, saved.warnings ?? []);
