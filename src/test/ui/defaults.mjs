@@ -16,7 +16,7 @@ async function addRemote() {
   await page.getByRole('button', {name: 'Add a remote'}).click();
   await page.getByRole('dialog').getByRole('textbox').fill('cloud');
   await page.keyboard.press('Enter');
-  await page.getByLabel(/^server/).fill('127.0.0.1:1');
+  await page.locator('[id="remotes.cloud.server"]').fill('127.0.0.1:1');
   await page.getByRole('button', {name: 'Review …'}).click();
   await page.getByRole('dialog').getByRole('button', {name: 'Save'}).click();
   await page.getByText(/^Saved: configuration/).waitFor();
