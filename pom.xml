@@ -29,7 +29,7 @@
   <properties>
     <java.version>17</java.version>
     <!-- Two builds of the same sources give the same jar. -->
-    <project.build.outputTimestamp>2026-12-01T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-15T00:00:00Z</project.build.outputTimestamp>
     <start-class>dev.mqttdq.MqttDqApplication</start-class>
     <spring-cloud.version>2026.0.1</spring-cloud.version>
     <paho.version>1.2.5</paho.version>
