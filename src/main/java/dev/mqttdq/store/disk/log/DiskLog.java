@@ -109,6 +109,7 @@ final class DiskLog implements PartitionLog {
             journal.configure(settings);
             segments = new Segments(directory, settled, journal);
             recovery.open(segments);
+            segments.expectScatteredReads(settings.groupLevels() > 0);
         } catch (RuntimeException | OutOfMemoryError e) {
             if (opened != null) {
                 opened.close();
@@ -202,6 +203,7 @@ final class DiskLog implements PartitionLog {
     public void reconfigure(PartitionSettings next) {
         settings = next;
         journal.configure(next);
+        segments.expectScatteredReads(next.groupLevels() > 0);
         compactionDue = true;
     }
 

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.h2.mvstore.Cursor;
 import org.h2.mvstore.DataUtils;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
@@ -57,6 +58,7 @@ public final class Segment {
     private long fileBytes;
     private Totals unsettled = Totals.NONE;
     private boolean writable;
+    private boolean cachesPages = true;
     private @Nullable MVStore store;
     private @Nullable MVMap<Long, Block> blocks;
 
@@ -163,6 +165,14 @@ public final class Segment {
 
     public long firstOffset() {
         return firstOffset;
+    }
+
+    /** Sets whether a read-only segment has a page cache. */
+    void cachePages(boolean enabled) {
+        if (enabled != cachesPages) {
+            close();
+            cachesPages = enabled;
+        }
     }
 
     boolean isOpen() {
@@ -275,8 +285,7 @@ public final class Segment {
         }
         try {
             MVMap<Long, Block> map = map();
-            Long key = map.floorKey(2 * offset);
-            Block block = key == null ? null : map.get(key & ~1L);
+            Block block = floorBlock(map, offset);
             if (block != null && block.contains(offset)) {
                 return block;
             }
@@ -288,6 +297,17 @@ public final class Segment {
         } catch (RuntimeException e) {
             throw failure("read", e);
         }
+    }
+
+    /** A cursor reads each page once, which matters without a page cache. */
+    private static @Nullable Block floorBlock(MVMap<Long, Block> map, long offset) {
+        Cursor<Long, Block> backwards = map.cursor(2 * offset, null, true);
+        while (backwards.hasNext()) {
+            if (backwards.next() % 2 == 0) {
+                return backwards.getValue();
+            }
+        }
+        return null;
     }
 
     /** The position of a record, or of where the next one begins. */
@@ -395,7 +415,7 @@ public final class Segment {
                 .autoCommitDisabled()
                 // 0 disables automatic commits. A batch is bounded anyway.
                 .autoCommitBufferSize(0)
-                .cacheSize(PAGE_CACHE_MEGABYTES)
+                .cacheSize(cachesPages ? PAGE_CACHE_MEGABYTES : 0)
                 .cacheConcurrency(1);
         MVStore opened;
         try {

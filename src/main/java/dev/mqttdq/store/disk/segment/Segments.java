@@ -10,10 +10,8 @@ import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.record.Block;
 import dev.mqttdq.store.record.BlockBuilder;
 import dev.mqttdq.store.record.StoredRecord;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -31,16 +29,13 @@ public final class Segments {
     /** MVStore retains a buffer as large as its last write, so the file is reopened after a larger batch. */
     static final long LARGE_GROUP_BYTES = 1024 * 1024;
 
-    /** The maximum number of read-only files that are open at a time. */
-    private static final int OPEN_READERS = 2;
-
     private final PartitionDirectory directory;
     private final SettledOffsets settled;
     private final PartitionJournal journal;
     /** The segments by the first offset that each may hold. */
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
 
-    private final Deque<Segment> readers = new ArrayDeque<>();
+    private final SegmentReaders readers = new SegmentReaders();
     /** Segments that a compaction has replaced, to be deleted. */
     private final List<Segment> replaced = new ArrayList<>();
 
@@ -50,8 +45,6 @@ public final class Segments {
     private @Nullable Segment tail;
     /** The last segment, if only the journal has its records. */
     private @Nullable Segment journalOnly;
-
-    private @Nullable Block lastRead;
 
     public Segments(PartitionDirectory directory, SettledOffsets settled, PartitionJournal journal) {
         this.journal = journal;
@@ -82,8 +75,7 @@ public final class Segments {
     private void remove(Segment segment) {
         segments.remove(segment.firstOffset());
         totals = totals.minus(segment.unsettled());
-        readers.remove(segment);
-        lastRead = null;
+        readers.forget(segment);
         if (segment.equals(tail)) {
             tail = null;
         }
@@ -402,41 +394,38 @@ public final class Segments {
             // A repair has found nothing intact in the first segment.
             return null;
         }
-        Block block = lastRead;
-        if (block == null || !block.contains(offset)) {
+        Block block = readers.cached(offset);
+        if (block == null) {
             Segment segment = segment(offset);
             if (isComplete(segment)) {
-                rememberReader(segment);
+                readers.use(segment);
             }
             block = segment.blockFrom(offset);
             // A block that reaches beyond its segment ends with records of a torn or failed commit.
-            boolean cacheable = block != null
+            if (block != null
                     && block.length() <= BlockBuilder.FULL_BYTES
-                    && block.endOffset() <= segment.endOffset();
-            lastRead = cacheable ? block : null;
+                    && block.endOffset() <= segment.endOffset()) {
+                readers.cache(block);
+            }
         }
         return block;
     }
 
     public boolean hasOpenFiles() {
-        return !readers.isEmpty() || tail != null && tail.isOpen();
+        return readers.hasOpenFiles() || tail != null && tail.isOpen();
     }
 
     /** Frees the buffers of all segments; the next access reopens them. */
     public void closeFiles() {
-        readers.forEach(Segment::close);
-        readers.clear();
+        readers.close();
         if (tail != null) {
             tail.close();
         }
     }
 
-    private void rememberReader(Segment segment) {
-        readers.remove(segment);
-        readers.addLast(segment);
-        if (readers.size() > OPEN_READERS) {
-            readers.removeFirst().close();
-        }
+    /** Whether records are read in any order. */
+    public void expectScatteredReads(boolean scattered) {
+        readers.setScattered(scattered);
     }
 
     public void settle(long offset, int bytes) {
