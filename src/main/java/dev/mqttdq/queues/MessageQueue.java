@@ -325,6 +325,7 @@ final class MessageQueue implements Running {
         if (!intake.take(message, AppendListener.of(stored))) {
             stored.completeExceptionally(new StorageException(StorageException.Kind.IO, "the message has no key"));
         }
+        store.admitPending();
         return stored;
     }
 
@@ -341,8 +342,10 @@ final class MessageQueue implements Running {
     /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
     @Override
     public int resend(List<Found> found) {
-        return deadLetters.resend(
-                found, (letter, listener) -> store.append(letter.arrivingNow(runtime.wallClock()), listener));
+        return deadLetters.resend(found, (letter, listener) -> {
+            store.append(letter.arrivingNow(runtime.wallClock()), listener);
+            store.admitPending();
+        });
     }
 
     PartitionSnapshot stored() {

@@ -81,7 +81,7 @@ final class QueueStatus {
     private List<QueueFinding> losses(Facts queue, long nowNanos) {
         List<QueueFinding> found = new ArrayList<>();
         drops.forEach((reason, recent) -> {
-            if (recent.hasRecentLoss(isKept(reason, queue.settings()), nowNanos)) {
+            if (recent.hasRecentLoss(isKept(reason, queue), nowNanos)) {
                 Kind kind = reason == DropReason.GROUP_LIMIT ? Kind.GROUP_LIMIT : Kind.DROPPING;
                 found.add(kind.with(describe(reason, recent.isOngoing(nowNanos))));
             }
@@ -99,8 +99,11 @@ final class QueueStatus {
     }
 
     /** Whether such a message becomes a dead letter that is stored. */
-    private static boolean isKept(DropReason reason, MessageQueueSettings settings) {
-        boolean stored = settings.deadLetterBytes() > 0 || settings.deadLetterQueue() != null;
+    private static boolean isKept(DropReason reason, Facts queue) {
+        MessageQueueSettings settings = queue.settings();
+        DeadLetters own = queue.deadLetters();
+        // Without room of its own, the queue discards what no dead_letter_queue accepts.
+        boolean stored = settings.deadLetterBytes() > 0 || own == null || own.last() == null || own.count() > 0;
         return switch (reason) {
             case LIMIT, GROUP_LIMIT -> stored && settings.deadLetterLimits();
             case MAX_DELIVERIES, CLOCK_STEP -> stored;
@@ -141,7 +144,7 @@ final class QueueStatus {
         }
         add(found, Kind.SILENT_SUBSCRIPTIONS, silentSubscriptions(queue.settings()));
         found.addAll(dispatched.findings);
-        if (clockSteps.hasRecentLoss(false, nowNanos) && isKept(DropReason.CLOCK_STEP, queue.settings())) {
+        if (clockSteps.hasRecentLoss(false, nowNanos) && isKept(DropReason.CLOCK_STEP, queue)) {
             found.add(
                     Kind.DEAD_LETTERS.with(
                             "messages expired only because the system clock stepped, and became dead letters; resend those that are still valid"));

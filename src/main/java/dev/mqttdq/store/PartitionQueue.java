@@ -93,6 +93,12 @@ public interface PartitionQueue extends AutoCloseable {
     void append(List<Append> appends);
 
     /**
+     * Stores the appends so far even if {@link PartitionSettings#waitsWhenFull} holds them back. It is for messages
+     * that only move, whose caller would time out and duplicate them.
+     */
+    void admitPending();
+
+    /**
      * Requests the next messages in offset order, up to both limits but at least one. The listener runs as soon as one
      * is due. At most one poll may be open: a later one replaces it, and {@link #rewind} withdraws it.
      */

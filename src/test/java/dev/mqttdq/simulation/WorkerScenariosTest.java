@@ -74,6 +74,20 @@ class WorkerScenariosTest extends WorkQueueScenario {
         assertThat(stats().problem()).contains("dead letters");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void aJobThatAlwaysCrashesItsWorkerStopsNoOthers(int threads) {
+        start("");
+        publish(20, 1);
+        workers.crashes = "3"::equals;
+        workers.start(threads);
+
+        site.run(ofMinutes(10));
+
+        assertThat(workers.succeeded).hasSize(19);
+        assertThat(stats().problem()).contains("being retried", "disconnected");
+    }
+
     @Test
     void aRollingDeploymentRunsEachJobOnce() {
         start("unsubscribe_grace = 30s, max_deliveries = 1");
@@ -173,6 +187,7 @@ class WorkerScenariosTest extends WorkQueueScenario {
             delimiter = ';',
             value = {
                 "max_deliveries = 1, dead_letter_bytes = 0; max_deliveries",
+                "max_deliveries = 1, dead_letter_bytes = 0, dead_letter_queue = missing; max_deliveries",
                 "limits.max_message_count = 1, dead_letter_limits = true, dead_letter_bytes = 0; limits.max_message_count",
                 "is_lastvalue = true, key_expression = \"message.headers.properties.User-Property.k\"; key_failed"
             })

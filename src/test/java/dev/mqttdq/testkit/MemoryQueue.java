@@ -427,6 +427,11 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
+    public void admitPending() {
+        throw new UnsupportedOperationException("without limits");
+    }
+
+    @Override
     public void reconfigure(PartitionSettings settings) {
         throw new UnsupportedOperationException("without limits");
     }

@@ -65,6 +65,11 @@ final class DeliveryState {
         excluded = Set.copyOf(all);
     }
 
+    /** A restarted worker often has a new client ID, so further clients are no reason to skip the back-off. */
+    boolean hasFailedWidely() {
+        return failedClients.size() > 2;
+    }
+
     void failedAt(String clientId) {
         Set<String> all = new HashSet<>(failedClients);
         all.add(clientId);

@@ -76,7 +76,7 @@ final class HeldMessages {
             return message.suitable().test(consumer);
         }
         // It is held after a disconnect, so the same client must not be the next to get it.
-        return !message.failedClients.contains(consumer.clientId());
+        return !message.failedClients.contains(consumer.clientId()) && !message.hasFailedWidely();
     }
 
     List<DeliveryState> takeDue(long now) {

@@ -176,7 +176,8 @@ final class Redelivery {
         if (message.waits > 1 && consumer.group() == null) {
             report(message, cause);
         }
-        if (message.waits == 0 || message.awaitsIdleConsumer || consumers.hasRoom(message.group, Consumers.ANY)) {
+        boolean worthAnotherConsumer = !message.hasFailedWidely() && consumers.hasRoom(message.group, Consumers.ANY);
+        if (message.waits == 0 || message.awaitsIdleConsumer || worthAnotherConsumer) {
             message.retryAtNanos = loop.nanoTime() + MAX_WAIT_FOR_OTHERS;
             message.waits++;
             requeue(message);

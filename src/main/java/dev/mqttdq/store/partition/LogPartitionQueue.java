@@ -50,6 +50,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public void admitPending() {
+        inbox.offer(worker.appends()::admitAll);
+    }
+
+    @Override
     public void poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
         Runnable request = () -> worker.reads().poll(maxMessages, maxBytes, listener);
         if (worker.snapshot().buffered() > 0) {

@@ -138,7 +138,7 @@ final class PartitionWorker {
 
     /** Any settlement starts a round, so a full partition needs no retries. */
     private boolean isFull() {
-        return store != null && (store.roomBytes() == 0 || store.roomMessages() == 0);
+        return store != null && !appends.hasAdmitted() && (store.roomBytes() == 0 || store.roomMessages() == 0);
     }
 
     private void open() {

@@ -33,6 +33,9 @@ final class PendingAppends {
     private final long largestRecordBytes = PartitionQueues.largestRecordBytes();
     private final Deque<Append> appends = new ArrayDeque<>();
 
+    /** How many of the oldest may exceed the limits. */
+    private int admitted;
+
     PendingAppends(PartitionContext context, Runnable updateSnapshot) {
         this.context = context;
         this.updateSnapshot = updateSnapshot;
@@ -53,6 +56,14 @@ final class PendingAppends {
         context.callListener(() -> message.listener().failed(refused));
     }
 
+    void admitAll() {
+        admitted = appends.size();
+    }
+
+    boolean hasAdmitted() {
+        return admitted > 0;
+    }
+
     boolean isEmpty() {
         return appends.isEmpty();
     }
@@ -60,8 +71,9 @@ final class PendingAppends {
     /** Writes the oldest messages. The previous batch must be complete. */
     CompletableFuture<Void> writeBatch(LogWriter store) {
         long maxBytes = Math.min(MAX_BATCH_BYTES, store.log().maxBatchBytes());
-        List<Append> batch =
-                nextBatch(Math.min(maxBytes, store.roomBytes()), Math.min(MAX_BATCH_MESSAGES, store.roomMessages()));
+        List<Append> batch = hasAdmitted()
+                ? nextBatch(maxBytes, admitted)
+                : nextBatch(Math.min(maxBytes, store.roomBytes()), store.roomMessages());
         boolean large = batch.stream().mapToLong(Append::bound).sum() > LARGE_BATCH_BYTES;
         CompletableFuture<Void> written =
                 large ? context.callWithHeapPermit(() -> store.append(batch)) : store.append(batch);
@@ -75,7 +87,7 @@ final class PendingAppends {
         long bytes = 0;
         for (Append append : appends) {
             bytes += append.bound();
-            if (!batch.isEmpty() && (bytes > maxBytes || batch.size() == maxMessages)) {
+            if (!batch.isEmpty() && (bytes > maxBytes || batch.size() == Math.min(MAX_BATCH_MESSAGES, maxMessages))) {
                 break;
             }
             batch.add(append);
@@ -87,6 +99,7 @@ final class PendingAppends {
     private void stored(List<Append> batch, LogWriter store) {
         // A notified listener must find its message in the snapshot.
         updateSnapshot.run();
+        admitted = Math.max(0, admitted - batch.size());
         for (Append stored : batch) {
             Assert.state(appends.peek() == stored, "messages are stored out of order");
             appends.remove();

@@ -273,6 +273,8 @@ class QueueIndexesTest extends EngineContract {
             assertThat(more.get(1)).isNotDone();
             assertThat(QueueFixture.await(queue.queue.settleQueued(List.of(0L), Settlement.PUBLISHED)))
                     .isOne();
+            queue.queue.admitPending();
+            QueueFixture.await(more.get(2));
             assertThat(consume(queue, 3)).containsExactly("2", "3", "4");
         }
     }
