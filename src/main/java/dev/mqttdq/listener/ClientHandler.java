@@ -359,11 +359,17 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
                     context.clients().keepAliveExpired(name.toString());
                     disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
                 }
-            } else if (channel.bytesBeforeUnwritable() < context.limits().unsentBytes()) {
+            } else if (hasUnsentBytes()) {
                 // It would hold messages that other consumers could process.
                 violated(Disconnect.QUOTA_EXCEEDED, "write timeout: the client stopped reading");
             }
         }
+    }
+
+    /** A packet that was written a moment ago may only be waiting for its flush. */
+    private boolean hasUnsentBytes() {
+        consolidation.flush();
+        return channel.bytesBeforeUnwritable() < context.limits().unsentBytes();
     }
 
     @Override
