@@ -10,7 +10,11 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanNameAware;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.integration.channel.DirectChannel;
 import org.springframework.integration.dsl.ConsumerEndpointSpec;
 import org.springframework.integration.dsl.IntegrationFlow;
@@ -40,6 +44,8 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     private final ListenerSources listenerSources = new ListenerSources();
     /** Part of each ID, because an ID whose registration has failed cannot be reused. */
     private long generation;
+
+    private volatile boolean closing;
 
     public Flows(IntegrationFlowContext context) {
         this.context = context;
@@ -145,7 +151,18 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     /** Stops and unregisters a flow. */
     @Override
     public synchronized void remove(IntegrationFlowRegistration flow) {
-        flow.destroy();
+        if (closing) {
+            // Removing a bean visits all others, which would delay the shutdown of many queues.
+            flow.stop();
+        } else {
+            flow.destroy();
+        }
+    }
+
+    @EventListener(ContextClosedEvent.class)
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    void contextCloses() {
+        closing = true;
     }
 
     /** Delays all changes during a task. Flows are beans, which must not be added while Spring creates the others. */

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -35,6 +36,7 @@ final class Subscriptions {
     private final Network network;
     private final LongSupplier nanoTime;
     private final Map<String, Named> byName = new HashMap<>();
+    private final Map<MessageQueue, Set<String>> namesByQueue = new HashMap<>();
     private final Map<ServerAddress, ConnectionLog> logs = new HashMap<>();
     /** Numbers the relays, for unique user names. */
     private long relayed;
@@ -83,13 +85,18 @@ final class Subscriptions {
 
     /** Sets all names of a queue, and takes over their subscriptions from any previous queue. */
     synchronized void serve(MessageQueue queue, Set<String> names) {
-        names.forEach(name -> byName.computeIfAbsent(name, same -> new Named()));
-        byName.forEach((name, named) -> {
+        Set<String> before = names.isEmpty() ? namesByQueue.remove(queue) : namesByQueue.put(queue, names);
+        Set<String> affected = new TreeSet<>(names);
+        affected.addAll(Objects.requireNonNullElse(before, Set.of()));
+        for (String name : affected) {
+            Named named = byName.computeIfAbsent(name, same -> new Named());
             if (names.contains(name) != (named.queue == queue)) {
                 named.setQueue(names.contains(name) ? queue : null);
             }
-        });
-        byName.values().removeIf(Named::isUnused);
+            if (named.isUnused()) {
+                byName.remove(name);
+            }
+        }
     }
 
     /** Updates the relays after a change of owners. */
