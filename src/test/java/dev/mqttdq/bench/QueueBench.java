@@ -40,7 +40,7 @@ final class QueueBench {
     }
 
     static ServiceProcess.Builder service(Path data, int port, String config) {
-        return ServiceProcess.builder("queue-bench", data)
+        return ServiceProcess.builder("queue-bench-" + data.getFileName(), data)
                 .program(Launch.java(List.of("-Xmx256m")))
                 .config("""
     defaults = v2
