@@ -15,6 +15,7 @@ final class LossReports {
             List.of("overflow", "too_large", "corrupt", "loop", "unmatched", "malformed");
 
     private static final String LOSING = "Messages are being lost: ";
+    private static final String LOST = "Messages were lost: ";
 
     private final World world;
     private final IdentityHashMap<Object, Long> lostByBridge = new IdentityHashMap<>();
@@ -40,13 +41,15 @@ final class LossReports {
                     bridge,
                     "names no cause of its drops");
         }
-        if (first.startsWith(LOSING + "overflow")) {
+        if (first.startsWith(LOSING + "overflow") || first.startsWith(LOST + "overflow")) {
             require(first.contains("queue.max_total_bytes"), bridge, "does not name the setting");
             require(!bridge.advice().contains("on disk"), bridge, "advises " + bridge.advice());
         }
         if (bridge.sourceReport().warnings().stream().anyMatch(SourceWarning::lost)) {
             require(
-                    first.startsWith(LOSING) || first.startsWith("Possible message loss"),
+                    (bridge.losses().lossEnded() && first.startsWith(LOST))
+                            || first.startsWith(LOSING)
+                            || first.startsWith("Possible message loss"),
                     bridge,
                     "has lost messages at its source");
         }
