@@ -187,6 +187,11 @@ const states = {
     assert.match(await row('orders').innerText(), /1,200/);
     assert.match(await row('broken').innerText(), /no space left/);
     await look('list', 2);
+    await row('broken').click();
+    await button('Delete …').first().click();
+    await page.getByText('This deletes 3 messages and 2 dead letters.').waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByRole('link', {name: /^Queues/}).first().click();
     await row('invoices').click();
     await heading('invoices').waitFor();
     await page.getByText('$queue/invoices', {exact: true}).waitFor();
@@ -214,8 +219,19 @@ const states = {
 
     await button('Edit …').click();
     await page.getByLabel('limits.max_message_count').fill('50');
+    await page.getByLabel('group_levels').fill('2');
     await button('Save').click();
     await page.getByRole('definition').filter({hasText: /^50$/}).waitFor();
+    const pump = page.getByRole('cell', {name: 'devices/<b>pump</b>'});
+    await pump.waitFor();
+    await picture('groups');
+    await page.getByLabel('Find a group').fill('valve');
+    await pump.waitFor({state: 'detached'});
+    await page.getByRole('cell', {name: 'devices/valve'}).waitFor();
+    await button('Edit …').click();
+    await page.getByLabel('group_levels').fill('');
+    await button('Save').click();
+    await page.getByLabel('Find a group').waitFor({state: 'detached'});
 
     await button('Rename …').click();
     await dialog.getByRole('textbox').fill('orders');

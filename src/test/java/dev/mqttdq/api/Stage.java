@@ -106,7 +106,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 0,
                 true,
                 problem,
-                0,
+                problem == null ? 0 : 2,
                 FakeQueues.findings(problem));
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import java.nio.charset.StandardCharsets;
@@ -314,7 +315,11 @@ final class LastingClientFaults {
 
         @Override
         public boolean isProcessing(Message message) {
-            return received.contains(message);
+            // The group is the topic, and waits for its message in flight.
+            boolean grouped = world.scenario.configuration(Scenario.MAIN_HOST).queues().declared().values().stream()
+                    .anyMatch(MessageQueueSettings::hasGroups);
+            return received.contains(message)
+                    || grouped && received.stream().anyMatch(held -> held.topic.equals(message.topic));
         }
 
         @Override

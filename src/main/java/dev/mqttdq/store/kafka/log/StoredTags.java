@@ -74,7 +74,7 @@ final class StoredTags {
         }
     }
 
-    private static void decode(ByteBuffer body, List<MessageTag> tags) {
+    static void decode(ByteBuffer body, List<MessageTag> tags) {
         while (body.hasRemaining()) {
             long offset = body.getLong();
             int bytes = body.getInt();

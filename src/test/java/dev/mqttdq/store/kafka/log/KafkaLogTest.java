@@ -9,11 +9,15 @@ import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.engine.MessageTag;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.record.StoredRecord;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -273,5 +277,25 @@ class KafkaLogTest {
         assertThatThrownBy(() -> open(partition))
                 .hasMessageContaining("newer version")
                 .hasMessageContaining("format 2");
+    }
+
+    @Test
+    void readsTagsOfVersion2() throws IOException {
+        byte[] stored = HexFormat.of()
+                .parseHex(Files.readString(Path.of("src/test/upgrade/kafka-tags-2.hex"))
+                        .strip());
+        List<MessageTag> tags = new ArrayList<>();
+
+        StoredTags.decode(ByteBuffer.wrap(stored), tags);
+
+        assertThat(tags)
+                .containsExactly(new MessageTag(
+                        7,
+                        300,
+                        new MessageTag.KeyHash(1, 2),
+                        Long.MAX_VALUE,
+                        0,
+                        "küche/1",
+                        new MessageTag.Times(1_000, 61_000, 120L)));
     }
 }
