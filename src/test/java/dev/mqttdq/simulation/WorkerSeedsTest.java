@@ -61,7 +61,9 @@ class WorkerSeedsTest extends WorkQueueScenario {
         work(random, devices, lastValue);
 
         assertThat(stats().messages()).as("the backlog").isZero();
-        assertThat(stats().acked()).as("each success is settled as one").isEqualTo(workers.succeeded.size());
+        assertThat(workers.succeeded).doesNotHaveDuplicates();
+        // A value counts as replaced if a newer one is acknowledged first.
+        assertThat(workers.succeeded.size() - stats().acked()).isBetween(0L, grouped ? 0 : stats().replaced());
         assertThat(stats().acked() + stats().replaced() + stats().deadLetters()).isEqualTo(JOBS);
         assertThat(stats().deadLetters()).isLessThanOrEqualTo(workers.started.contains(bad) ? 1 : 0);
         assertThat(stats().findings())

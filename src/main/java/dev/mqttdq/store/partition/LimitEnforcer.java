@@ -143,7 +143,7 @@ final class LimitEnforcer {
     }
 
     private boolean isOverLimit() {
-        return content.messages() - evicting.size() > limits.maxMessages()
+        return content.totals().messages() - evicting.size() > limits.maxMessages()
                 || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
     }
 

@@ -148,9 +148,9 @@ final class LogWriter {
         Totals left = log.totals();
         String problem = failure == null ? log.problem() : failure;
         return new PartitionSnapshot(
-                content.messages() - content.dispatched() + unrecorded.buffered(),
+                left.messages() - content.dispatched() + unrecorded.buffered(),
                 content.dispatched() + unrecorded.dispatched(),
-                content.messages(),
+                left.messages(),
                 content.dispatched(),
                 content.deferred(),
                 log.settled().gaps(),

@@ -36,8 +36,6 @@ final class PartitionContent {
     /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
     private static final int MAX_SKIPPED = 10_000;
 
-    private static final Settlement REPLACED = Settlement.dropped(DropReason.REPLACED);
-
     private final PartitionId id;
 
     private final SettledOffsets settled;
@@ -130,13 +128,8 @@ final class PartitionContent {
         return log.totals();
     }
 
-    /** The messages whose outcome is still open. */
-    long messages() {
-        return totals().messages() + superseded.withdrawn().size();
-    }
-
     int dispatched() {
-        return dispatched.size() + superseded.withdrawn().size();
+        return dispatched.size();
     }
 
     PendingSettlements unrecorded() {
@@ -325,7 +318,9 @@ final class PartitionContent {
     /** Reads a dispatched, unsettled message; null for any other. */
     @Nullable
     StoredMessage fetch(long offset) {
-        countIfWithdrawn(offset, REPLACED);
+        if (dispatched.get(offset) == null) {
+            indexes.returned(offset);
+        }
         StoredRecord record = null;
         // A repair may have recovered the message. If not, it is no longer dispatched.
         while (record == null && dispatched.get(offset) != null) {
@@ -339,30 +334,17 @@ final class PartitionContent {
         DispatchedMessages.Dispatch message = dispatched.remove(offset);
         if (message != null) {
             markSettled(offset, message.bytes());
-            indexes.returned(offset);
-            unrecorded.add(settlement, 1, 0);
-        } else {
-            countIfWithdrawn(offset, settlement);
-        }
-    }
-
-    private void countIfWithdrawn(long offset, Settlement settlement) {
-        if (superseded.withdrawn().remove(offset)) {
-            indexes.returned(offset);
             unrecorded.add(settlement, 1, 0);
         }
-    }
-
-    /** Counts the withdrawn messages, whose outcome the reader will no longer report. */
-    void countWithdrawn() {
-        List.copyOf(superseded.withdrawn()).forEach(offset -> countIfWithdrawn(offset, REPLACED));
+        // Its group has waited even if the message was dropped meanwhile.
+        indexes.returned(offset);
     }
 
     /** Makes a dispatched message due again, or drops it if it is outdated; does nothing for any other. */
     void release(long offset, boolean alternating) {
         DispatchedMessages.Dispatch message = dispatched.get(offset);
         if (message == null) {
-            countIfWithdrawn(offset, REPLACED);
+            indexes.returned(offset);
         } else if (limits.evictionHandler() == null && limits.isTooOld(message.arrivedAtMillis())) {
             settle(offset, Settlement.dropped(DropReason.TOO_OLD));
         } else if (message.outdated() != null) {
@@ -389,7 +371,7 @@ final class PartitionContent {
 
     /** Makes all dispatched messages due again, except those in flight. Drops those that are outdated. */
     void rewind(Set<Long> inflight) {
-        countWithdrawn();
+
         dispatched.outdated().forEach((offset, reason) -> settle(offset, Settlement.dropped(reason)));
         dispatched.rewind(inflight);
         indexes.rewound();
@@ -474,7 +456,7 @@ final class PartitionContent {
             DispatchedMessages.Dispatch message = dispatched.remove(older);
             if (message != null) {
                 markSettled(older, message.bytes());
-                superseded.withdrawn().add(older);
+                unrecorded.add(Settlement.dropped(DropReason.REPLACED), 1, 0);
             }
         }
     }

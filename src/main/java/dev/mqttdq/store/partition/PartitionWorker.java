@@ -248,7 +248,7 @@ final class PartitionWorker {
             while (canAppend() && storing.failure() == null && !storing.isInFlight()) {
                 storing.start(() -> appends.writeBatch(open));
             }
-            open.content().countWithdrawn();
+
             if (open.needsCheckpoint() && checkpointing.failure() == null) {
                 checkpointing.start(open::checkpoint);
             }

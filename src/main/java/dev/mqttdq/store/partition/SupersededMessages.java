@@ -8,14 +8,13 @@ import java.util.Set;
 
 /**
  * Tracks dispatched messages that a newer one with the same key has superseded. After a restart, only that newer
- * message shows that they are outdated. So when it leaves the log, they are <em>withdrawn</em> from the log with it.
- * They are counted later, when the reader reports their outcome. Not thread-safe; owned by the partition's thread.
+ * message shows that they are outdated. So when it leaves the log, they are dropped with it. Not thread-safe; owned by
+ * the partition's thread.
  */
 final class SupersededMessages {
 
     private final DispatchedMessages dispatched;
     private final Map<Long, Set<Long>> byNewest = new HashMap<>();
-    private final Set<Long> withdrawn = new HashSet<>();
 
     SupersededMessages(DispatchedMessages dispatched) {
         this.dispatched = dispatched;
@@ -42,10 +41,5 @@ final class SupersededMessages {
     /** Removes the messages that this one has superseded. Some may no longer be dispatched. */
     Set<Long> takeOlderThan(long newest) {
         return byNewest.isEmpty() ? Set.of() : Objects.requireNonNullElse(byNewest.remove(newest), Set.of());
-    }
-
-    /** The messages that the reader has, but the log does not. The caller maintains it. */
-    Set<Long> withdrawn() {
-        return withdrawn;
     }
 }

@@ -89,10 +89,16 @@ class MessageQueueModelTest extends EngineContract {
             }
         }
 
+        /** The newest message of a key takes the superseded ones with it. */
         void end(long offset) {
-            live.remove(offset);
+            Message ended = live.remove(offset);
             dispatched.remove(offset);
-            superseded.remove(offset);
+            if (!superseded.remove(offset) && ended != null) {
+                superseded.stream()
+                        .filter(old -> message(old).key().equals(ended.key()))
+                        .toList()
+                        .forEach(this::end);
+            }
         }
 
         void release(long offset) {
@@ -136,10 +142,10 @@ class MessageQueueModelTest extends EngineContract {
         void keepLimits(long now) {
             due().stream()
                     .filter(offset -> now - message(offset).arrivedAtMillis() >= limits.retentionMillis())
-                    .forEach(live::remove);
+                    .forEach(this::end);
             for (long offset : due()) {
                 if (live.size() > limits.maxMessages()) {
-                    live.remove(offset);
+                    end(offset);
                 }
             }
         }
@@ -215,6 +221,11 @@ class MessageQueueModelTest extends EngineContract {
                     new BridgeMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.get(), MessageProperties.NONE),
                     message.key()));
             model.append(message);
+            if (!model.dispatched.isEmpty() && model.limits.maxMessages() < Long.MAX_VALUE) {
+                // The limit may drop a key's newest message between two batches, so the batches must be known.
+                stored.forEach(QueueFixture::await);
+                model.keepLimits(now.get());
+            }
         }
         stored.forEach(QueueFixture::await);
     }

@@ -215,8 +215,8 @@ class QueueIndexesTest extends EngineContract {
             queue.publish(queue.take(1));
             queue.publish(later);
         }
-        assertThat(counters.publish()).isEqualTo(2);
-        assertThat(counters.drop(DropReason.REPLACED)).isEqualTo(2);
+        assertThat(counters.publish()).isOne();
+        assertThat(counters.drop(DropReason.REPLACED)).isEqualTo(3);
         try (QueueFixture queue = openQueue(keyed)) {
             assertThat(queue.queue.snapshot().messages()).isZero();
         }
