@@ -21,7 +21,7 @@ public final class CapacityRules {
     /** The live heap of a queue with its broker session and metrics, and its share of one scrape. */
     private static final long QUEUE_BYTES = 64 << 10;
 
-    /** A lower bound, so that no declaration that can run is refused. */
+    /** Only the live heap of an idle queue, because refusing a declaration can prevent a start. */
     private static final long DECLARED_QUEUE_BYTES = 32 << 10;
 
     /** Its lock, its journal, its broker session and one consumer. */
