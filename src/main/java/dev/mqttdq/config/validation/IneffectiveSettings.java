@@ -72,11 +72,6 @@ final class IneffectiveSettings {
     private static final List<Rule<MessageQueueSettings>> OF_QUEUE = List.of(
             new Rule<>("limits\\.max_group_message_count", MessageQueueSettings::hasGroups, "group_levels"),
             new Rule<>(
-                    "when_full",
-                    queue -> !queue.waitsWhenFull()
-                            || Math.min(queue.maxMessages(), queue.maxMessageBytes()) < Long.MAX_VALUE,
-                    "limits.max_message_count or limits.max_message_bytes"),
-            new Rule<>(
                     "dead_letter_queue",
                     queue -> queue.maxDeliveries() > 0 || queue.deadLetterLimits(),
                     "max_deliveries or dead_letter_limits"),
