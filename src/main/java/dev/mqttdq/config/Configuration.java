@@ -125,16 +125,21 @@ public record Configuration(
      * @param allQueues including those that were created through the API
      */
     public boolean hasLocalBroker(Collection<MessageQueueSettings> allQueues) {
-        return !implied.contains(LOCAL_SERVER)
-                || allQueues.isEmpty()
-                        && bridges.values().stream()
-                                .noneMatch(bridge -> bridge.source().isListener())
-                || allQueues.stream().anyMatch(queue -> queue.sourceName().equals(BrokerSettings.LOCAL))
-                || bridges.values().stream()
-                        .anyMatch(bridge ->
-                                bridge.source().isLocal() || bridge.remote().isLocal())
-                || notifying.at().contains(BrokerSettings.LOCAL)
-                || BrokerSettings.LOCAL.equals(fleet.source());
+        if (!implied.contains(LOCAL_SERVER)) {
+            return true;
+        }
+        boolean usesListener = !allQueues.isEmpty()
+                || bridges.values().stream().anyMatch(bridge -> bridge.source().isListener());
+        if (!usesListener) {
+            return true;
+        }
+        boolean usedByQueue =
+                allQueues.stream().anyMatch(queue -> queue.sourceName().equals(BrokerSettings.LOCAL));
+        boolean usedByBridge = bridges.values().stream()
+                .anyMatch(bridge -> bridge.source().isLocal() || bridge.remote().isLocal());
+        boolean usedForStatus =
+                notifying.at().contains(BrokerSettings.LOCAL) || BrokerSettings.LOCAL.equals(fleet.source());
+        return usedByQueue || usedByBridge || usedForStatus;
     }
 
     /** The sources at which this site's devices publish. */

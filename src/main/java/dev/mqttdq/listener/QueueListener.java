@@ -156,7 +156,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
     }
 
     /** The endpoint for peers that know this instance by that host; null while the listener accepts no connections. */
-    public @Nullable PeerListenerEndpoint entrance(String host) {
+    public @Nullable PeerListenerEndpoint endpoint(String host) {
         ListenerPorts.State state = ports.state();
         TlsEngines tls = state.tls();
         boolean usesTls = tls != null || settings.get().ssl().isEnabled();
@@ -185,7 +185,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
             return bridge.source();
         }
         String address = settings.get().address();
-        PeerListenerEndpoint own = entrance(address == null || address.matches("[0.:]+") ? "localhost" : address);
+        PeerListenerEndpoint own = endpoint(address == null || address.matches("[0.:]+") ? "localhost" : address);
         if (own == null) {
             throw new IllegalArgumentException(
                     "The listener is closed: " + problem().orElse("it is starting"));

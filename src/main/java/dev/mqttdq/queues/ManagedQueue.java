@@ -61,7 +61,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         void on(MessageQueue queue) throws InterruptedException;
     }
 
-    private void whereItRuns(Action action) {
+    private void ifRunning(Action action) {
         MessageQueue running = running();
         if (running != null) {
             try {
@@ -76,12 +76,12 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         boolean sameFilter =
                 next.settings().topicFilter().equals(definition.settings().topicFilter());
         definition = next;
-        whereItRuns(sameFilter ? MessageQueue::reconfigure : MessageQueue::renewSession);
+        ifRunning(sameFilter ? MessageQueue::reconfigure : MessageQueue::renewSession);
     }
 
     void renewSession(CommonQueueSettings next) {
         environment = next;
-        whereItRuns(MessageQueue::renewSession);
+        ifRunning(MessageQueue::renewSession);
     }
 
     boolean isPaused() {
@@ -95,7 +95,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected void keepFigures() {
-        whereItRuns(queue -> {
+        ifRunning(queue -> {
             lastStored = queue.stored();
             lastDeadLetters = queue.deadLetters().count();
         });
@@ -136,7 +136,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected void quiesce() {
-        whereItRuns(MessageQueue::quiesce);
+        ifRunning(MessageQueue::quiesce);
     }
 
     /** False only if the dead letters are readable and empty. Blocks for one read. */

@@ -154,7 +154,7 @@ final class QueueDefinitions {
             throw new QueueRefusedException(
                     QueueRefusedException.Kind.NOT_READY, "Not ready: the queue is still opening");
         }
-        stores.condemn(queue.definition().id());
+        stores.writeTombstone(queue.definition().id());
         try {
             registry.atomically(() -> registry.delete(queue.name()));
             queues.stop(queue);
@@ -166,12 +166,12 @@ final class QueueDefinitions {
 
     /** Deletes the data behind each tombstone, or removes the tombstone if the registry still lists its queue. */
     void completeDeletions() {
-        for (String id : stores.condemned()) {
+        for (String id : stores.tombstones()) {
             if (!stores.ownership().isLocal(stores.directory(id))) {
                 continue;
             }
             if (registry.all().stream().anyMatch(queue -> queue.id().equals(id))) {
-                stores.pardon(id);
+                stores.removeTombstone(id);
             } else if (!queues.isStopping(id)) {
                 stores.delete(id);
             }

@@ -50,13 +50,14 @@ final class QueueDrain {
         }
         DeadLetters letters = queue.deadLetters();
         long count = letters == null ? 0 : letters.count();
-        return unsubscribing.drained() && count > 0
-                ? new Progress(
-                        queue.name(),
-                        queue.directory(),
-                        count,
-                        true,
-                        "its dead letters have not reached the new owner yet")
-                : unsubscribing;
+        if (unsubscribing.drained() && count > 0) {
+            return new Progress(
+                    queue.name(),
+                    queue.directory(),
+                    count,
+                    true,
+                    "its dead letters have not reached the new owner yet");
+        }
+        return unsubscribing;
     }
 }

@@ -133,7 +133,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     protected boolean hasWork() {
-        return super.hasWork() || !context.stores().condemned().isEmpty();
+        return super.hasWork() || !context.stores().tombstones().isEmpty();
     }
 
     @Override

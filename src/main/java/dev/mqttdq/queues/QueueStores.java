@@ -83,7 +83,7 @@ final class QueueStores {
      * Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a
      * full disk.
      */
-    void condemn(String id) {
+    void writeTombstone(String id) {
         engine.catalog()
                 .write(
                         key(id, DELETED),
@@ -91,13 +91,13 @@ final class QueueStores {
                         engine.catalog().isShared() ? Catalog.Durability.DURABLE : Catalog.Durability.BEST_EFFORT);
     }
 
-    /** Cancels {@link #condemn}. */
-    void pardon(String id) {
+    /** Cancels {@link #writeTombstone}. */
+    void removeTombstone(String id) {
         engine.catalog().delete(key(id, DELETED));
     }
 
     /** The IDs of queues whose deletion has begun. */
-    List<String> condemned() {
+    List<String> tombstones() {
         return engine.catalog().list(QueueRegistry.GROUP).stream()
                 .filter(key -> key.endsWith(DELETED))
                 .map(key -> key.substring(QueueRegistry.GROUP.length() + 1, key.length() - DELETED.length()))
@@ -110,7 +110,7 @@ final class QueueStores {
 
         engine.logs().delete(directory(id));
         engine.catalog().delete(key(id, SENT));
-        pardon(id);
+        removeTombstone(id);
     }
 
     private static String key(String id, String suffix) {

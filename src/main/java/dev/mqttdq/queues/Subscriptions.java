@@ -11,7 +11,7 @@ import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.queues.placement.Relay;
-import dev.mqttdq.queues.placement.Relay.Wish;
+import dev.mqttdq.queues.placement.Relay.RelayedConsumer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -184,27 +184,28 @@ final class Subscriptions {
         }
 
         void follow() {
-            relayFrom(subscriber.capacity() == null ? List.of() : instances.entrances(topic.name()));
+            relayFrom(subscriber.capacity() == null ? List.of() : instances.endpoints(topic.name()));
         }
 
         /** Replaces the peers that it receives from. */
         private void relayFrom(List<PeerListenerEndpoint> wanted) {
-            relays.forEach((entrance, relay) -> {
-                if (!wanted.contains(entrance)) {
+            relays.forEach((endpoint, relay) -> {
+                if (!wanted.contains(endpoint)) {
                     relay.end();
                 }
             });
             relays.keySet().retainAll(wanted);
-            wanted.forEach(entrance -> relays.computeIfAbsent(entrance, this::relay));
+            wanted.forEach(endpoint -> relays.computeIfAbsent(endpoint, this::relay));
         }
 
-        private Relay relay(PeerListenerEndpoint entrance) {
+        private Relay relay(PeerListenerEndpoint endpoint) {
             relayed++;
             ConnectionLog changes =
-                    logs.computeIfAbsent(entrance.address(), address -> new ConnectionLog("Queue relay", nanoTime));
+                    logs.computeIfAbsent(endpoint.address(), address -> new ConnectionLog("Queue relay", nanoTime));
             String username = PeerListenerEndpoint.USERNAMES + node + "/" + relayed;
-            Wish wish = new Wish(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
-            return new Relay(entrance, username, wish, changes, network, nanoTime);
+            RelayedConsumer relayedConsumer =
+                    new RelayedConsumer(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
+            return new Relay(endpoint, username, relayedConsumer, changes, network, nanoTime);
         }
     }
 }

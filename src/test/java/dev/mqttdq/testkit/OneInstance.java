@@ -24,7 +24,7 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public List<PeerListenerEndpoint> entrances(String queue) {
+    public List<PeerListenerEndpoint> endpoints(String queue) {
         return List.of();
     }
 

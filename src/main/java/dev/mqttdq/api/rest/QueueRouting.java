@@ -136,7 +136,7 @@ class QueueRouting extends OwnerRouting {
                 names.stream()
                         .filter(name -> instances.ownerOf(name) != Owner.THIS)
                         .toList(),
-                listener.entrance(request.getServerName().replaceAll("[\\[\\]]", "")),
+                listener.endpoint(request.getServerName().replaceAll("[\\[\\]]", "")),
                 instances.routedQueues()));
     }
 

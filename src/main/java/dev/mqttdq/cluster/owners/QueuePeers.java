@@ -47,7 +47,7 @@ public final class QueuePeers extends RemoteQueues {
     private final RepeatedWarning notMade;
 
     /** Consecutive polls at which a peer had queues but no listener. */
-    private final Map<ServerAddress, Integer> unheard = new HashMap<>();
+    private final Map<ServerAddress, Integer> pollsWithoutListener = new HashMap<>();
 
     private volatile View view;
 
@@ -118,7 +118,7 @@ public final class QueuePeers extends RemoteQueues {
         for (Map.Entry<ServerAddress, CompletableFuture<@Nullable QueueNode>> answer : answers.entrySet()) {
             ServerAddress peer = answer.getKey();
             QueueNode now = answer.getValue().join();
-            // Who does not answer is expected back, if the list has it or it has messages.
+            // An unresponsive peer keeps its last known state while it is listed or holds messages.
             QueueNode last = now == null ? before.others().get(peer) : now;
             if (last != null && last.instance().equals(self.instance())) {
                 own = peer;
@@ -127,7 +127,7 @@ public final class QueuePeers extends RemoteQueues {
                 others.put(peer, last);
             }
         }
-        others.forEach(this::warnIfUnheard);
+        others.forEach(this::warnIfListenerIsClosed);
         View seen = new View(peers, own, Map.copyOf(others));
         view = seen;
         if (!seen.equals(before)) {
@@ -142,10 +142,10 @@ public final class QueuePeers extends RemoteQueues {
      * Warns about a peer that reports no listener, after a grace period for its start. The peer's own log has the
      * cause.
      */
-    private void warnIfUnheard(ServerAddress peer, QueueNode node) {
-        if (!node.queues() || node.entrance() != null) {
-            unheard.remove(peer);
-        } else if (unheard.merge(peer, 1, Integer::sum) == MAX_POLLS_WITHOUT_LISTENER) {
+    private void warnIfListenerIsClosed(ServerAddress peer, QueueNode node) {
+        if (!node.queues() || node.endpoint() != null) {
+            pollsWithoutListener.remove(peer);
+        } else if (pollsWithoutListener.merge(peer, 1, Integer::sum) == MAX_POLLS_WITHOUT_LISTENER) {
             log.warn(
                     "Peer {} owns message queues but its listener is closed, so they cannot be consumed; check its log",
                     peer);
@@ -171,13 +171,13 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public List<PeerListenerEndpoint> entrances(String queue) {
+    public List<PeerListenerEndpoint> endpoints(String queue) {
         View now = view;
         ServerAddress owner = now.peers().isEmpty() ? null : Instances.owner(queue, now.peers());
         return now.others().entrySet().stream()
                 .filter(other -> other.getKey().equals(owner)
                         || other.getValue().leaving().contains(queue))
-                .flatMap(other -> Stream.ofNullable(other.getValue().entrance()))
+                .flatMap(other -> Stream.ofNullable(other.getValue().endpoint()))
                 .toList();
     }
 
@@ -185,7 +185,7 @@ public final class QueuePeers extends RemoteQueues {
     public @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
         View now = view;
         QueueNode owner = now.peers().isEmpty() ? null : now.others().get(Instances.owner(queue, now.peers()));
-        return owner == null ? null : owner.entrance();
+        return owner == null ? null : owner.endpoint();
     }
 
     @Override

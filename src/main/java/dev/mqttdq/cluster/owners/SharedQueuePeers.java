@@ -45,7 +45,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     private final Ownership ownership;
     private final QueueRegistry registry;
 
-    private final Map<Member, PeerListenerEndpoint> entrances = new ConcurrentHashMap<>();
+    private final Map<Member, PeerListenerEndpoint> endpoints = new ConcurrentHashMap<>();
 
     private volatile boolean relaysToBridges;
 
@@ -66,7 +66,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     void poll() {
         pollWithin(POLL_INTERVAL);
         List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
-        if (entrances.keySet().retainAll(peers)) {
+        if (endpoints.keySet().retainAll(peers)) {
             notifyListeners();
         }
         for (Member peer : peers) {
@@ -79,10 +79,10 @@ public final class SharedQueuePeers extends RemoteQueues {
         if (node == null) {
             return;
         }
-        PeerListenerEndpoint entrance = node.entrance();
-        if (entrance != null
+        PeerListenerEndpoint endpoint = node.endpoint();
+        if (endpoint != null
                 && !node.instance().equals(self.instance())
-                && !entrance.equals(entrances.put(peer, entrance))) {
+                && !endpoint.equals(endpoints.put(peer, endpoint))) {
             notifyListeners();
         }
     }
@@ -122,27 +122,27 @@ public final class SharedQueuePeers extends RemoteQueues {
      * engine.
      */
     @Override
-    public List<PeerListenerEndpoint> entrances(String queue) {
+    public List<PeerListenerEndpoint> endpoints(String queue) {
         return registry.serving(queue)
                 .map(definition -> {
                     Member owner = ownership.owner(engine.queueLog(definition.id()));
                     return owner == null
-                            ? List.copyOf(entrances.values())
-                            : Stream.ofNullable(entrances.get(owner)).toList();
+                            ? List.copyOf(endpoints.values())
+                            : Stream.ofNullable(endpoints.get(owner)).toList();
                 })
                 .orElse(List.of());
     }
 
     @Override
     public @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
-        return unit(queue).map(ownership::owner).map(entrances::get).orElse(null);
+        return unit(queue).map(ownership::owner).map(endpoints::get).orElse(null);
     }
 
     @Override
     public @Nullable PeerListenerEndpoint listenerOfOwner(BridgeSettings bridge) {
         relaysToBridges = true;
         Member owner = ownership.owner(engine.bridgeLogs().root(bridge));
-        return owner == null ? null : entrances.get(owner);
+        return owner == null ? null : endpoints.get(owner);
     }
 
     @Override

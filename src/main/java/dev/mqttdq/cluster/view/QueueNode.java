@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param instance the ID of its process
  * @param queues whether it has any
  * @param leaving the queues that another instance owns, but for which it still has messages
- * @param entrance the endpoint of its listener; null while that accepts no connections
+ * @param endpoint the endpoint of its listener; null while that accepts no connections
  * @param routed identifies the shared queues that its listener feeds; null from a release before 0.7.0
  */
 public record QueueNode(
         String instance,
         boolean queues,
         List<String> leaving,
-        @Nullable PeerListenerEndpoint entrance,
+        @Nullable PeerListenerEndpoint endpoint,
         @Nullable List<String> routed) {
 
     /** The path of this endpoint on the REST API port; only for peers. */

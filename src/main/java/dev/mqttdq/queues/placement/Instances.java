@@ -58,7 +58,7 @@ public interface Instances {
     }
 
     /** The peers that may hold messages of a queue: its owner and its former owners. */
-    List<PeerListenerEndpoint> entrances(String queue);
+    List<PeerListenerEndpoint> endpoints(String queue);
 
     /** Null unless a peer owns the queue and accepts connections. */
     default @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {

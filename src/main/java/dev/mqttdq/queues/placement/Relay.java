@@ -51,30 +51,32 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private final ReceiveBudget held = new ReceiveBudget(() -> HELD_BYTES);
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private final CompletableFuture<Void> quiet = new CompletableFuture<>();
-    private int unanswered;
+    private int inflight;
     private boolean ending;
     private boolean unsubscribed;
     private @Nullable SubscribingConnection current;
 
     /** A consumer's subscription and limits. */
-    public record Wish(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
+    public record RelayedConsumer(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
 
     private record Waiting(SubscribingConnection from, int packetId, BridgeMessage message) {}
 
     /** Connects with a user name that is unique at the peer. All connections to one peer share a connection log. */
     public Relay(
-            PeerListenerEndpoint entrance,
+            PeerListenerEndpoint endpoint,
             String username,
-            Wish wish,
+            RelayedConsumer relayedConsumer,
             ConnectionLog changes,
             Network network,
             LongSupplier nanoTime) {
-        topic = wish.topic();
-        consumer = wish.consumer();
+        topic = relayedConsumer.topic();
+        consumer = relayedConsumer.consumer();
         Network.IoThread ioThread = network.nextIoThread();
         loop = ioThread.loopOfQueue(topic.name(), "relay", nanoTime);
-        BrokerSettings other = entrance.asBroker(
-                username, wish.capacity().window(), wish.capacity().packetSize());
+        BrokerSettings other = endpoint.asBroker(
+                username,
+                relayedConsumer.capacity().window(),
+                relayedConsumer.capacity().packetSize());
         ConnectionSettings settings = ConnectionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
                 .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
         supervisor = SupervisedConnection.subscribing(
@@ -177,7 +179,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         if (ending) {
             waiting.forEach(dropped -> held.release(dropped.message().weight()));
             waiting.clear();
-            if (unanswered == 0) {
+            if (inflight == 0) {
                 quiet.complete(null);
             }
         }
@@ -190,7 +192,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             if (answer != Answer.SENT) {
                 next.from().refuse(next.packetId());
             } else {
-                unanswered++;
+                inflight++;
             }
             waiting.remove();
             held.release(next.message().weight());
@@ -207,7 +209,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 from.refuse(packetId);
             }
             loop.execute(() -> {
-                unanswered--;
+                inflight--;
                 deliverPending();
             });
         });
