@@ -61,8 +61,11 @@ class FullDiskIT {
 
             fill(filler);
             stored.addAll(appendAll(queue, COUNT / 2, COUNT));
+
             await().until(() -> queue.queue.snapshot().broken());
-            assertThat(queue.queue.snapshot().problem()).contains("full");
+            // A checkpoint can fail before the append does.
+            await().untilAsserted(
+                            () -> assertThat(queue.queue.snapshot().problem()).contains("full"));
             List<StoredMessage> first = queue.take(5);
             assertThat(numbers(first)).containsExactly(0L, 1L, 2L, 3L, 4L);
             queue.publish(first);
