@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores which messages each bridge accepts and has accepted, for {@link TopicMoves} and for {@link OrphanDrains}: a
- * removed bridge has no settings left. Earlier releases ignore the keys of the history.
+ * removed bridge has no settings left.
  */
 final class StoredSelections {
 
@@ -27,6 +27,9 @@ final class StoredSelections {
 
     /** Adds {@code unbatch}. Earlier releases must refuse such a bridge, and can still read the others. */
     private static final int UNBATCH_VERSION = 2;
+
+    /** Written only while topics move, because that is when an earlier release would discard the history. */
+    private static final int MOVE_VERSION = 3;
 
     /** The only character that no topic filter contains. */
     private static final String SEPARATOR = "\0";
@@ -60,7 +63,7 @@ final class StoredSelections {
     void finishMove(String bridge, SelectionHistory history) {
         var unused = catalog.update(key(bridge), document -> {
                     VersionedProperties stored =
-                            VersionedProperties.parse(document, catalog.locate(key(bridge)), UNBATCH_VERSION);
+                            VersionedProperties.parse(document, catalog.locate(key(bridge)), MOVE_VERSION);
                     boolean unchanged =
                             stored.properties().equals(encode(history).properties());
                     return unchanged || document.isEmpty()
@@ -101,6 +104,9 @@ final class StoredSelections {
         setUnlessEmpty(stored, "neighbours", String.join(",", history.neighbours()));
         setUnlessEmpty(stored, "bystanders", String.join(",", history.bystanders()));
         setUnlessEmpty(stored, "inherited", history.inherited());
+        if (history.moving()) {
+            return new VersionedProperties(MOVE_VERSION, stored);
+        }
         return new VersionedProperties(selection.unbatch() ? UNBATCH_VERSION : VERSION, stored);
     }
 
@@ -167,7 +173,7 @@ final class StoredSelections {
     }
 
     private Properties read(String bridge) {
-        return VersionedProperties.read(catalog, key(bridge), UNBATCH_VERSION).properties();
+        return VersionedProperties.read(catalog, key(bridge), MOVE_VERSION).properties();
     }
 
     private static String key(String bridge) {
