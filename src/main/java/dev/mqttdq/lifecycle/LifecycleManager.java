@@ -154,6 +154,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     /** Stops the work of {@link #drainUnusedSessions} at shutdown. */
     protected void stopDraining() {}
 
+    /** Runs at shutdown, after the last change. */
+    protected void beforeStop() {}
+
     /** Whether the manager has to run at startup. */
     @SuppressWarnings("ReferenceEquality") // A reload counts even if the configuration is equal.
     protected boolean hasWork() {
@@ -343,6 +346,19 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         reconcileIn(complete ? interval() : times.retry());
     }
 
+    /** Starts new units without visiting the others, unless other instances may be involved. */
+    protected final void startAdded(List<M> added) {
+        if (!active || nextReconcile == null || standby != null || clustered || ownership.isShared()) {
+            reconcileAll();
+            return;
+        }
+        handovers.update(added);
+        added.forEach(Managed::applyPause);
+        runner.start(added.stream().filter(one -> !one.isReconciled()).toList());
+        // One reconciliation then covers any number of additions, and retries those that have failed.
+        scheduleRetry();
+    }
+
     /** Ends the broker sessions that no unit uses. Returns false while one of them is still being drained. */
     private boolean endUnusedSessions(Set<String> known) {
         List<String> needed = new ArrayList<>(clientIds());
@@ -439,6 +455,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             quiesceAll(() -> {
                 sessionCleanup.stop();
                 stopDraining();
+                beforeStop();
                 end(all.values());
                 runDeferred();
             });

@@ -83,7 +83,7 @@ final class QueueDefinitions {
         return creation.result();
     }
 
-    /** Creates all requested queues with one registry write and one reconciliation, because both visit every queue. */
+    /** Creates all requested queues with one registry write. */
     void createRequested() {
         List<Creation> batch = Stream.generate(requested::poll)
                 .takeWhile(Objects::nonNull)
@@ -100,7 +100,7 @@ final class QueueDefinitions {
             });
             if (!added.isEmpty()) {
                 added.forEach(this::apply);
-                queues.reconcile();
+                queues.startCreated(added);
             }
             batch.forEach(creation -> creation.result().complete(null));
         } catch (RuntimeException e) {

@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.queues.registry.QueueDefinition;
+import java.util.List;
 import java.util.Map;
 
 /** The operations of {@link QueueManager} that its parts need. Only {@link #all} may be called from other threads. */
@@ -14,6 +15,9 @@ interface QueueLifecycle {
 
     /** Starts, stops and cleans up queues until they match the registry. */
     void reconcile();
+
+    /** Like {@link #reconcile}, if the only change is that these queues were registered. */
+    void startCreated(List<QueueDefinition> created);
 
     /** Stops a queue and cancels its drain. Its messages are kept. */
     void stop(ManagedQueue queue);

@@ -116,6 +116,17 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
+    public void startCreated(List<QueueDefinition> created) {
+        whenChanged.forEach(Runnable::run);
+        startAdded(created.stream().map(added -> queue(added.name())).toList());
+    }
+
+    @Override
+    protected void beforeStop() {
+        registry.compact();
+    }
+
+    @Override
     public void stop(ManagedQueue queue) {
         end(List.of(queue));
         stay(queue);

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.springframework.util.FileSystemUtils;
 
 /** The cost of commands for many devices: in one queue with groups, or in a queue for each. Needs Linux. */
 final class DeviceQueuesBench {
@@ -91,22 +92,30 @@ final class DeviceQueuesBench {
         }
     }
 
-    /** All devices subscribe at once. Then each must receive a command. */
+    /** The devices subscribe all at once, or one by one. Then each must receive a command. */
     void create() throws Exception {
         System.out.println(
-                "| Source | Queues | Until the last SUBACK, s | Processor time, s | Written, MB |\n|---|---:|---:|---:|---:|");
-        for (String source : List.of("local", "listener")) {
+                "| Source | Queues | At once | Until the last SUBACK, s | Processor time, s | Written, MB |\n|---|---:|---:|---:|---:|---:|");
+        create("local", devices);
+        create("listener", devices);
+        create("local", 1);
+    }
+
+    private void create(String source, int atOnce) throws Exception {
+        FileSystemUtils.deleteRecursively(directory.resolve(source));
             try (Mosquitto local = BridgeBench.broker();
                     ServiceProcess service = autoCreating(source, local, port)) {
                 long cpu = BridgeBench.cpuMicros(service.pid());
                 long written = writtenBytes(service);
                 long start = System.nanoTime();
-                List<BlockingClient> clients = createQueues(port, 0, devices);
+                List<BlockingClient> clients = new ArrayList<>();
+                for (int first = 0; first < devices; first += atOnce) {
+                    clients.addAll(createQueues(port, first, first + atOnce));
+                }
                 double seconds = secondsSince(start);
                 System.out.printf(
-                        "| %s | %,d | %.1f | %.1f | %.0f |%n",
-                        source,
-                        devices,
+                        "| %s | %,d | %,d | %.1f | %.1f | %.0f |%n",
+ source, devices, atOnce,
                         seconds,
                         (BridgeBench.cpuMicros(service.pid()) - cpu) / 1e6,
                         (writtenBytes(service) - written) / 1e6);
@@ -119,7 +128,6 @@ final class DeviceQueuesBench {
                 }
                 disconnect(clients);
             }
-        }
     }
 
     void idle() throws Exception {

@@ -75,6 +75,33 @@ class ManyQueuesIT {
     }
 
     @Test
+    void queuesThatWereCreatedOneByOneSurviveAKill() {
+        Path additions = directory.resolve("killed/message_queues/registry.json.added");
+        try (Mosquitto local = Mosquitto.started()) {
+            try (QueueNode node = QueueNode.started("killed", directory, local.address(), AUTO_CREATE)) {
+                int port = node.awaitListener();
+                for (int i = 0; i < 105; i++) {
+                    try (WireClient next = WireClient.mqtt5(port, "d" + i)) {
+                        sendSubscribe(next, i);
+                        assertThat(subackCode(next)).isEqualTo(1);
+                    }
+                }
+                node.process().kill();
+            }
+            assertThat(additions).exists();
+            Publisher.publishAll(local, 1, 1, "cmd/104");
+
+            try (QueueNode node = QueueNode.started("killed", directory, local.address(), AUTO_CREATE);
+                    WireClient device = WireClient.mqtt5(node.awaitListener(), "d104")) {
+                device.subscribe("$queue/d104");
+                assertThat(device.nextPublish().variableHeader().topicName()).isEqualTo("cmd/104");
+                node.terminate();
+            }
+            assertThat(additions).doesNotExist();
+        }
+    }
+
+    @Test
     void aQueueIsNotGrantedUntilItsBrokerHasConfirmedIt() {
         try (Mosquitto local = Mosquitto.builder().build();
                 QueueNode node = QueueNode.started("unconfirmed", directory, local.address(), AUTO_CREATE);

@@ -96,6 +96,7 @@ public final class Migration {
                         queues.stream().map(queue -> disk.queueLog(queue.id())))
                 .filter(disk.logs()::exists)
                 .forEach(log -> open(sources, log).close());
+        QueueRegistry.compact(disk.catalog(), configuration.queues());
         try (KafkaImport target = new KafkaImport(configuration.engine(), bundles, marker.id(), nanoTime)) {
             target.connect();
             marker.save(false);

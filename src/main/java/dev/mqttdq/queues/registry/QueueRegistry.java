@@ -107,6 +107,22 @@ public final class QueueRegistry {
                 new RegistryFile(catalog, KEY).read(configured, null).queues().values());
     }
 
+    /** Makes {@link #KEY} hold all stored queues, so that it can be copied alone. The service must not be running. */
+    public static void compact(Catalog catalog, MessageQueuesSettings configured) {
+        RegistryFile file = new RegistryFile(catalog, KEY);
+        file.read(configured, null);
+        file.mergeAdditions();
+    }
+
+    /** Makes {@link #KEY} hold all stored queues, so that an earlier release finds them. */
+    public void compact() {
+        try {
+            file.mergeAdditions();
+        } catch (StorageException e) {
+            log.warn("Cannot compact the queue registry ({}); no queue is lost, but do not downgrade", e.getMessage());
+        }
+    }
+
     /**
      * False until a shared registry has been synchronized with the loaded catalog; queues may be missing until then.
      */
@@ -166,7 +182,7 @@ public final class QueueRegistry {
             created.add(queue);
         });
         if (!created.isEmpty()) {
-            save(new Content(queues, content.options()));
+            saveCreated(new Content(queues, content.options()), created);
         }
         created.forEach(queue -> log.info(
                 "Queue {}: created with topic filter {}",
@@ -410,6 +426,19 @@ public final class QueueRegistry {
     /** Writes first, so that a change that cannot be stored is not applied. */
     private void save(Content next) {
         file.write(next);
+        saved(next);
+    }
+
+    private void saveCreated(Content next, List<QueueDefinition> created) {
+        if (unsaved == null && content.equals(onDisk)) {
+            file.add(next, created);
+        } else {
+            file.write(next);
+        }
+        saved(next);
+    }
+
+    private void saved(Content next) {
         onDisk = next;
         content = next;
         unsaved = null;

@@ -13,11 +13,15 @@ import dev.mqttdq.store.catalog.VersionedJson;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -38,20 +42,33 @@ import tools.jackson.databind.json.JsonMapper;
  *   ]
  * }
  * </pre>
+ *
+ * <p>Rewriting a large file for each new queue would wear out flash memory. On disk, the latest queues therefore go to
+ * {@code <key>.added}, which has the same layout. Any other change merges it into the main file.
  */
 final class RegistryFile {
 
     /** The lowest version that holds the content is written, so that older instances can read as much as possible. */
     private static final int VERSION = 3;
 
+    /** Up to this many queues, the main file is cheap enough to rewrite for each new one. */
+    private static final int SMALL_QUEUES = 100;
+
     private static final JsonMapper JSON =
             JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
 
     private final Catalog catalog;
     private final String key;
+    private final String additionsKey;
     private long revision;
     /** The document that the registry in memory is based on. */
     private byte @Nullable [] known;
+
+    /** The content of both files. */
+    private Content stored = Content.NONE;
+
+    /** The queues in the file of additions; empty if there is no such file. */
+    private List<QueueDefinition> additions = List.of();
 
     /** Another instance changed the registry first; nothing was written. */
     static final class ConflictException extends StorageException {
@@ -65,6 +82,7 @@ final class RegistryFile {
     RegistryFile(Catalog catalog, String key) {
         this.catalog = catalog;
         this.key = key;
+        additionsKey = key + ".added";
     }
 
     /** The queues by name, and the options if they override the configuration. */
@@ -85,10 +103,31 @@ final class RegistryFile {
     Content read(MessageQueuesSettings configured, @Nullable List<String> damages) {
         long latest = catalog.revision(key);
         byte[] document = catalog.read(key).orElse(null);
-        Content content = document == null ? Content.NONE : read(document, configured, damages);
+        Content content = document == null ? Content.NONE : read(key, document, configured, damages);
+        additions = catalog.read(additionsKey)
+                .map(added -> read(additionsKey, added, configured, damages))
+                .map(added -> List.copyOf(added.queues().values()))
+                .orElse(List.of());
         revision = latest;
         known = document;
-        return content;
+        stored = withAdditions(content);
+        return stored;
+    }
+
+    /** A crash can leave additions that are already merged, perhaps with a new name or settings. */
+    private Content withAdditions(Content main) {
+        Set<String> merged = ids(main.queues().values());
+        SortedMap<String, QueueDefinition> queues = new TreeMap<>(main.queues());
+        for (QueueDefinition queue : additions) {
+            if (!merged.contains(queue.id())) {
+                queues.putIfAbsent(queue.name(), queue);
+            }
+        }
+        return new Content(queues, main.options());
+    }
+
+    private static Set<String> ids(Collection<QueueDefinition> queues) {
+        return queues.stream().map(QueueDefinition::id).collect(Collectors.toCollection(HashSet::new));
     }
 
     boolean isShared() {
@@ -103,12 +142,13 @@ final class RegistryFile {
         return catalog.revision(key) != revision;
     }
 
-    private Content read(byte[] document, MessageQueuesSettings configured, @Nullable List<String> damages) {
+    private Content read(
+            String file, byte[] document, MessageQueuesSettings configured, @Nullable List<String> damages) {
         List<String> found = new ArrayList<>();
-        Map<String, Object> tree = parse(document, found);
+        Map<String, Object> tree = parse(file, document, found);
         SortedMap<String, QueueDefinition> queues = new TreeMap<>();
         if (tree.get("queues") instanceof List<?> list) {
-            list.forEach(stored -> read(stored, queues, found));
+            list.forEach(entry -> read(entry, queues, found));
         } else if (found.isEmpty()) {
             found.add("missing queue list");
         }
@@ -117,17 +157,17 @@ final class RegistryFile {
             if (damages == null) {
                 throw new StorageException(
                         StorageException.Kind.CORRUPT,
-                        "cannot read " + catalog.locate(key) + ": " + String.join("; ", found));
+                        "cannot read " + catalog.locate(file) + ": " + String.join("; ", found));
             }
-            damages.add("The queue registry is damaged and was saved as " + quarantine(document) + ": "
+            damages.add("The queue registry is damaged and was saved as " + quarantine(file, document) + ": "
                     + String.join("; ", found));
         }
         return new Content(queues, options);
     }
 
-    private Map<String, Object> parse(byte[] document, List<String> damages) {
+    private Map<String, Object> parse(String file, byte[] document, List<String> damages) {
         try {
-            JsonNode tree = VersionedJson.read(document, catalog.locate(key), VERSION);
+            JsonNode tree = VersionedJson.read(document, catalog.locate(file), VERSION);
             if (tree.path("version").isInt()) {
                 return fields(JSON.treeToValue(tree, Object.class));
             }
@@ -169,34 +209,73 @@ final class RegistryFile {
         }
     }
 
-    private String quarantine(byte[] damaged) {
+    private String quarantine(String file, byte[] damaged) {
         int number = 1;
-        while (catalog.read(key + "." + number + ".damaged").isPresent()) {
+        while (catalog.read(file + "." + number + ".damaged").isPresent()) {
             number++;
         }
-        String aside = key + "." + number + ".damaged";
+        String aside = file + "." + number + ".damaged";
         catalog.write(aside, damaged, Catalog.Durability.DURABLE);
-        catalog.delete(key);
+        catalog.delete(file);
         return catalog.locate(aside);
     }
 
-    /** Replaces the content durably, or leaves the old one on failure. */
-    void write(Content content) {
-        Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("version", versionOf(content));
-        if (content.options() != null) {
-            tree.put("options", EffectiveConfiguration.options(content.options()));
+    /** Like {@link #write}, for a content that differs from the stored one only by the created queues. */
+    void add(Content next, List<QueueDefinition> created) {
+        List<QueueDefinition> all =
+                Stream.concat(additions.stream(), created.stream()).toList();
+        int count = next.queues().size();
+        // At this length, the additions have cost as many bytes as a merge.
+        if (isShared() || count <= SMALL_QUEUES || all.size() > 2 * Math.sqrt(count)) {
+            write(next);
+            return;
         }
-        tree.put(
-                "queues",
-                content.queues().values().stream().map(RegistryFile::stored).toList());
-        byte[] document = (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8);
+        catalog.write(additionsKey, encode(VERSION, null, all), Catalog.Durability.DURABLE);
+        additions = all;
+        stored = next;
+    }
+
+    /** Leaves everything in the main file, which is all that earlier releases read. */
+    void mergeAdditions() {
+        if (!additions.isEmpty()) {
+            write(stored);
+        }
+    }
+
+    /** Replaces the content durably, or leaves the old one on failure. */
+    void write(Content next) {
+        Set<String> removed = ids(additions);
+        removed.retainAll(ids(stored.queues().values()));
+        removed.removeAll(ids(next.queues().values()));
+        if (!removed.isEmpty()) {
+            // Otherwise a crash could bring a deleted queue back. The next write fsyncs the removal of the additions.
+            mergeAdditions();
+        }
+        replace(encode(versionOf(next), next.options(), next.queues().values()));
+        if (!additions.isEmpty()) {
+            catalog.delete(additionsKey);
+            additions = List.of();
+        }
+        stored = next;
+    }
+
+    private static byte[] encode(int version, @Nullable Options options, Collection<QueueDefinition> queues) {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        tree.put("version", version);
+        if (options != null) {
+            tree.put("options", EffectiveConfiguration.options(options));
+        }
+        tree.put("queues", queues.stream().map(RegistryFile::entry).toList());
+        return (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private void replace(byte[] document) {
         byte[] expected = known;
         if (!isShared()) {
             catalog.write(key, document, Catalog.Durability.WITH_BACKUPS);
         } else if (!Arrays.equals(document, expected)) {
-            StoreFutures.await(catalog.update(key, stored -> {
-                if (!Arrays.equals(stored.orElse(null), expected) && !Arrays.equals(stored.orElse(null), document)) {
+            StoreFutures.await(catalog.update(key, found -> {
+                if (!Arrays.equals(found.orElse(null), expected) && !Arrays.equals(found.orElse(null), document)) {
                     throw new ConflictException();
                 }
                 return document;
@@ -226,7 +305,7 @@ final class RegistryFile {
         return queue.source() == null ? 1 : 2;
     }
 
-    private static Map<String, Object> stored(QueueDefinition queue) {
+    private static Map<String, Object> entry(QueueDefinition queue) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("id", queue.id());
         fields.put("declared", queue.declared());

@@ -19,11 +19,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -424,6 +427,63 @@ class QueueRegistryTest {
                 .get()
                 .extracting(QueueDefinition::id)
                 .isEqualTo(declared.id());
+    }
+
+    @Test
+    void creatingQueuesOneByOneRarelyRewritesALargeRegistry() throws IOException {
+        QueueRegistry registry = withQueues(400);
+        Set<Long> sizes = new HashSet<>();
+        for (int i = 0; i < 60; i++) {
+            registry.create(queue("later-" + i, "t"));
+            sizes.add(Files.size(file()));
+        }
+
+        assertThat(sizes).hasSize(2);
+        assertThat(open().all()).hasSize(460).isEqualTo(registry.all());
+
+        registry.compact();
+        assertThat(additions()).doesNotExist();
+        assertThat(file()).content().contains("\"version\" : 1");
+        assertThat(open().all()).isEqualTo(registry.all());
+    }
+
+    @Test
+    void additionsThatACrashLeavesBehindUndoNoLaterChange() throws IOException {
+        QueueRegistry registry = withQueues(100);
+        registry.create(queue("old-name", "t"));
+        byte[] leftover = Files.readAllBytes(additions());
+        registry.rename("old-name", "new-name");
+        Files.write(additions(), leftover);
+
+        QueueRegistry restarted = open();
+        assertThat(restarted.all()).isEqualTo(registry.all());
+
+        restarted.delete("new-name");
+        assertThat(additions()).doesNotExist();
+        assertThat(open().all()).hasSize(100);
+    }
+
+    @Test
+    void readsTheAdditionsOfVersion3AndKeepsDamagedOnes() throws IOException {
+        open().create(queue("a", "t"));
+        Files.copy(Path.of("src/test/upgrade/queue-registry-3.json"), additions());
+        assertThat(open().byName()).containsOnlyKeys("a", "commands", "jobs");
+
+        Files.writeString(additions(), "{");
+        QueueRegistry damaged = open();
+        assertThat(damaged.byName()).containsOnlyKeys("a");
+        assertThat(damaged.problems()).singleElement().asString().contains("registry.json.added.1.damaged");
+    }
+
+    private QueueRegistry withQueues(int count) {
+        QueueRegistry registry = open(configured(options(Switch.AUTO, 1_000)));
+        registry.createAll(batch ->
+                IntStream.range(0, count).forEach(i -> batch.add(queue("q" + i, "t"), any -> Optional.empty())));
+        return registry;
+    }
+
+    private Path additions() {
+        return directory.resolve("registry.json.added");
     }
 
     private Path file() {
