@@ -5,8 +5,6 @@ import dev.mqttdq.message.Printable;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CRLException;
 import java.security.cert.CertificateFactory;
@@ -27,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class RevocationLists {
 
-    public static final RevocationLists NONE = new RevocationLists(List.of(), List.of());
+    public static final RevocationLists NONE = new RevocationLists(List.of(), List.of(), 0);
 
     private static final String BEGIN = "-----BEGIN X509 CRL-----";
 
@@ -35,17 +33,22 @@ public final class RevocationLists {
     private static final Pattern LIST =
             Pattern.compile(BEGIN + "(?<base64>[^-]*+)(?<end>-----END X509 CRL-----)?|\\x30[\\x81-\\x84]");
 
-    /** A parsed list takes up to 16 times its size, and a renewal holds two. Both must fit into half of the heap. */
-    private static final int HEAP_PER_BYTE = 64;
+    /** A parsed list takes up to 16 times its size, and the service needs some heap too. */
+    private static final int HEAP_PER_BYTE = 20;
+
+    /** A renewal holds two lists while traffic flows, so both must fit into half of the heap. */
+    private static final int HEAP_PER_RENEWED_BYTE = 64;
 
     private final List<X509CRL> lists;
     private final List<X509CRL> unverified;
+    private final long fileBytes;
 
     /** A client need not send an intermediate CA that the listener trusts, so its chain may not show these. */
     private final List<X509Certificate> revokedAuthorities = new ArrayList<>();
 
-    private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities) {
+    private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities, long fileBytes) {
         this.lists = lists;
+        this.fileBytes = fileBytes;
         unverified = lists.stream()
                 .filter(list -> authorities.stream().noneMatch(authority -> isSigned(list, authority)))
                 .toList();
@@ -55,15 +58,17 @@ public final class RevocationLists {
         } while (remaining.removeAll(revokedAuthorities));
     }
 
-    /** Reads a file for {@link #parse}, unless its lists could exhaust the heap. */
-    public static byte[] read(Path file, MemoryBudget memory) throws IOException {
-        long requiredHeap = Files.isRegularFile(file) ? Files.size(file) * HEAP_PER_BYTE : 0;
+    /** Refuses a file that could exhaust the heap if it were parsed while these lists are in use. */
+    public void requireHeapFor(byte[] content, MemoryBudget memory) throws IOException {
+        long requiredHeap = (fileBytes + content.length) * HEAP_PER_BYTE;
+        if (fileBytes > 0) {
+            requiredHeap = Math.max(requiredHeap, (long) content.length * HEAP_PER_RENEWED_BYTE);
+        }
         if (requiredHeap > memory.heapBytes()) {
             throw new IOException(
                     "it needs a heap of more than %d MB (now %d MB); raise -Xmx, or omit expired certificates"
                             .formatted(requiredHeap >> 20, memory.heapBytes() >> 20));
         }
-        return RegularFile.read(file);
     }
 
     /**
@@ -99,7 +104,7 @@ public final class RevocationLists {
         if (lists.isEmpty()) {
             throw new CRLException("it contains no revocation list; create one with 'openssl ca -gencrl'");
         }
-        return new RevocationLists(List.copyOf(lists), authorities);
+        return new RevocationLists(List.copyOf(lists), authorities, content.length);
     }
 
     /** Whether a PEM text contains a list. */

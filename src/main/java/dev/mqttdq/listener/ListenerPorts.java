@@ -1,6 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Endpoint;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
@@ -198,7 +199,8 @@ final class ListenerPorts {
             }
         }
         try {
-            return new TlsEngines(ssl, bundles);
+            TlsEngines current = state.tls;
+            return new TlsEngines(ssl, bundles, current == null ? RevocationLists.NONE : current.revocations());
         } catch (IOException e) {
             problems.add(new Problem(Listener.KEY + ".ssl", null, String.valueOf(e.getMessage())));
             return null;

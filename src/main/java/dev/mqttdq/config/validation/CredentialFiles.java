@@ -106,14 +106,18 @@ public final class CredentialFiles {
                 .orElse(List.of());
         authorities.forEach(authority -> warnIfNear(CertificateExpiry.of(Listener.KEY, Role.CA, authority)));
         String key = Listener.KEY + ".ssl.crlfile";
-        load(
-                        key,
-                        ssl.crlfile(),
-                        file -> RevocationLists.parse(RevocationLists.read(file, MemoryBudget.OF_PROCESS), authorities))
+        load(key, ssl.crlfile(), file -> revocations(file, authorities))
                 .orElse(RevocationLists.NONE)
                 .warnings(key, Instant.now())
                 .forEach(warning -> notices.add(new Notice(Level.WARN, warning)));
         checkIdentity(Listener.KEY, ssl.certfile(), ssl.keyfile());
+    }
+
+    private static RevocationLists revocations(Path file, List<X509Certificate> authorities)
+            throws IOException, GeneralSecurityException {
+        byte[] content = RegularFile.read(file);
+        RevocationLists.NONE.requireHeapFor(content, MemoryBudget.OF_PROCESS);
+        return RevocationLists.parse(content, authorities);
     }
 
     /** @param ignored the warning for a revocation list in the file; null if there is none */

@@ -1,6 +1,7 @@
 package dev.mqttdq.listener.transport;
 
 import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
@@ -75,13 +76,16 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             List<CertificateExpiry> expiries,
             List<String> warnings) {}
 
-    /** @throws IOException with a message for the operator, if a file or the bundle is unusable */
-    public TlsEngines(ListenerSsl settings, SslBundles bundles) throws IOException {
+    /**
+     * @param inUse those of the engines that these will replace
+     * @throws IOException with a message for the operator, if a file or the bundle is unusable
+     */
+    public TlsEngines(ListenerSsl settings, SslBundles bundles, RevocationLists inUse) throws IOException {
         this.settings = settings;
         this.bundles = bundles;
         NativeCrypto.OF_PROCESS.install();
         loaded = load(read());
-        loadRevocations();
+        loadRevocations(inUse);
     }
 
     public ListenerSsl settings() {
@@ -105,7 +109,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         }
         // An unusable certificate must not delay a revocation.
         try {
-            if (loadRevocations()) {
+            if (loadRevocations(revocations)) {
                 log.info("Listener: loaded the changed revocation lists");
             }
         } catch (IOException e) {
@@ -116,18 +120,19 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     }
 
     /** Returns whether they have changed. */
-    private boolean loadRevocations() throws IOException {
+    private boolean loadRevocations(RevocationLists inUse) throws IOException {
         Path file = settings.crlfile();
         String authorities = loaded.input.authorities;
         if (file == null || authorities == null) {
             return false;
         }
         try {
-            byte[] content = RevocationLists.read(file, MemoryBudget.OF_PROCESS);
+            byte[] content = RegularFile.read(file);
             List<Object> input = List.of(ByteBuffer.wrap(content), authorities);
             if (input.equals(revocationInput)) {
                 return false;
             }
+            inUse.requireHeapFor(content, MemoryBudget.OF_PROCESS);
             revocations = RevocationLists.parse(content, PemFiles.parse(authorities));
             revocationInput = input;
             return true;

@@ -113,12 +113,19 @@ class ClientCertificatesTest {
     }
 
     @Test
-    void refusesAListThatDoesNotFitTheHeap() throws IOException {
-        Path file = Files.write(directory.resolve("large.crl"), new byte[1 << 20]);
+    void aListThatFitsTheHeapAloneIsAcceptedAtAStartButNotAsARenewal() throws Exception {
+        MemoryBudget memory = new MemoryBudget(32 << 20);
+        byte[] small = bytes(root.revoke(HOUR));
+        byte[] large = Arrays.copyOf(small, 1 << 20);
 
-        assertThat(RevocationLists.read(file, new MemoryBudget(64 << 20))).hasSize(1 << 20);
-        assertThatThrownBy(() -> RevocationLists.read(file, new MemoryBudget(63 << 20)))
+        RevocationLists.NONE.requireHeapFor(large, memory);
+        RevocationLists inUse = RevocationLists.parse(large, List.of());
+
+        inUse.requireHeapFor(small, memory);
+        assertThatThrownBy(() -> inUse.requireHeapFor(large, memory))
                 .hasMessageContaining("needs a heap of more than 64 MB");
+        assertThatThrownBy(() -> RevocationLists.NONE.requireHeapFor(new byte[2 << 20], memory))
+                .hasMessageContaining("needs a heap of more than 40 MB");
     }
 
     @Test
