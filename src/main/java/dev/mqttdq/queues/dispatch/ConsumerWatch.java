@@ -62,6 +62,15 @@ final class ConsumerWatch {
         }
     }
 
+    /** Withdraws the findings, because the counters outlive this dispatcher. */
+    void close() {
+        if (timer != null) {
+            timer.cancel(false);
+            timer = null;
+        }
+        counters.findings = List.of();
+    }
+
     private void schedule() {
         long delay = INTERVAL.toNanos();
         if (timeoutNanos > 0) {

@@ -1,12 +1,16 @@
 package dev.mqttdq.queues.dispatch;
 
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The delivery history of one message. It is kept in memory only. Confined to the queue's loop. */
 final class DeliveryState {
+
+    /** Workers that it crashes may get a new client ID at each restart, for days. */
+    private static final int MAX_FAILED_CLIENTS = 256;
 
     final long offset;
 
@@ -32,7 +36,7 @@ final class DeliveryState {
     /** How often it was delayed. */
     int waits;
 
-    /** The client IDs that have failed it. */
+    /** The client IDs that have failed it, the latest last. */
     Set<String> failedClients = Set.of();
 
     /** The consumers that rejected it or could not receive it in this round. Each is tried once before it waits. */
@@ -71,9 +75,12 @@ final class DeliveryState {
     }
 
     void failedAt(String clientId) {
-        Set<String> all = new HashSet<>(failedClients);
+        Set<String> all = new LinkedHashSet<>(failedClients);
         all.add(clientId);
-        failedClients = Set.copyOf(all);
+        if (all.size() > MAX_FAILED_CLIENTS) {
+            all.remove(all.iterator().next());
+        }
+        failedClients = all.size() == 1 ? Set.of(clientId) : all;
     }
 
     /** Opens it to all consumers again. */

@@ -153,7 +153,7 @@ public final class Dispatcher {
         paused = true;
         List.copyOf(consumers.receiving()).forEach(this::unsubscribe);
         List.copyOf(leaving.keySet()).forEach(this::detach);
-        counters.findings = List.of();
+        watch.close();
     }
 
     private void countConsumers() {

@@ -584,6 +584,22 @@ class DispatcherTest {
     }
 
     @Test
+    void aClosedDispatcherReportsNoRetries() {
+        Client worker = queue.client("worker");
+        queue.publish(1);
+        for (int second = 0; second < 15; second++) {
+            worker.answer(offset -> false);
+            queue.pass(Duration.ofSeconds(1));
+        }
+        assertThat(queue.counters.findings).hasSize(1);
+
+        queue.dispatcher.close();
+        queue.pass(Duration.ofSeconds(2));
+
+        assertThat(queue.counters.findings).isEmpty();
+    }
+
+    @Test
     void appliesAShorterAckTimeoutImmediately() {
         queue.expectAnswersWithin(Duration.ofHours(1));
         queue.client("hung");
