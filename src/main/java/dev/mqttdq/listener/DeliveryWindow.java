@@ -61,6 +61,9 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     /** Guarded by this; changed only on the connection's event loop. */
     private @Nullable List<String> onlyQueues;
 
+    /** Guarded by this. */
+    private @Nullable Runnable onInflight;
+
     DeliveryWindow(Channel channel, ConnectRequest request, Session session, ListenerContext context) {
         this.channel = channel;
         client = session.name();
@@ -118,6 +121,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             packetIds.sent(packetId);
             resumable.remove(messageId);
             inflight.put(packetId, new InFlight(subscription, messageId, delivery.answer()));
+            reportInflight();
         }
         ChannelFuture written = channel.writeAndFlush(
                 QueueSubscription.packet(publish, packetId, options, Objects.equals(earlierId, packetId)));
@@ -184,6 +188,20 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     @Override
     public synchronized boolean hasInflight() {
         return !inflight.isEmpty();
+    }
+
+    @Override
+    public synchronized void whenInflight(Runnable task) {
+        onInflight = task;
+        reportInflight();
+    }
+
+    private void reportInflight() {
+        Runnable task = onInflight;
+        if (task != null && !inflight.isEmpty()) {
+            onInflight = null;
+            task.run();
+        }
     }
 
     @Override

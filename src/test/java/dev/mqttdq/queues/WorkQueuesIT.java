@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
@@ -118,6 +119,29 @@ class WorkQueuesIT {
                 }
             }
             service.queues().await(name, counts -> counts.acked() == 10 + followUps);
+        }
+    }
+
+    @Test
+    void aWorkerThatWaitsBeforeItsFirstJobCanAcknowledgeToo() {
+        create("later", "'when_full': 'wait', 'limits': {'max_message_count': 1}");
+        publish("later/job", "first");
+        service.queues().send("POST", "/queue/later/pause", "");
+        try (WireClient worker = worker("later")) {
+            for (int i = 1; i <= 30; i++) {
+                worker.publish("later/" + i, "x".repeat(100_000), 1, i);
+            }
+            await().until(() -> service.log().contains("mqtt_dq_enqueue_timeout: bridge=queue.later"));
+
+            service.queues().send("POST", "/queue/later/resume", "");
+
+            for (int received = 0; received < 31; ) {
+                if (worker.next() instanceof MqttPublishMessage job) {
+                    received++;
+                    worker.puback(job, 0);
+                }
+            }
+            service.queues().await("later", counts -> counts.acked() == 31);
         }
     }
 

@@ -27,6 +27,9 @@ public final class ReadAhead {
 
         boolean hasInflight();
 
+        /** Runs a task once, on any thread, as soon as a message is in flight. It replaces an earlier task. */
+        void whenInflight(Runnable task);
+
         /** Sends only messages of the queues with these names; null for all queues. */
         void restrictTo(@Nullable List<String> queues);
     }
@@ -40,6 +43,7 @@ public final class ReadAhead {
     private List<String> awaitedQueues = List.of();
 
     private @Nullable Future<?> timer;
+    private boolean awaitsDelivery;
     private boolean active;
     private int chargedBytes;
 
@@ -73,11 +77,25 @@ public final class ReadAhead {
             stop();
             return;
         }
-        timer = loop.schedule(DELAY, this::check);
         active |= deliveries.hasInflight();
+        if (!active) {
+            // Thousands of devices that only publish may be waiting, and need no timers.
+            timer = null;
+            awaitsDelivery = true;
+            deliveries.whenInflight(() -> loop.execute(this::delivered));
+            return;
+        }
+        timer = loop.schedule(DELAY, this::check);
         if (isAllowed()) {
             framer.resume();
         }
+    }
+
+    private void delivered() {
+        if (awaitsDelivery && timer == null) {
+            timer = loop.schedule(DELAY, this::check);
+        }
+        awaitsDelivery = false;
     }
 
     /** Accounts for the buffer, and returns whether the connection may read more. */
@@ -102,6 +120,7 @@ public final class ReadAhead {
             timer.cancel(false);
             timer = null;
         }
+        awaitsDelivery = false;
         active = false;
         charge(0);
         deliveries.restrictTo(null);
