@@ -213,11 +213,20 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
             blocking = !pending.isEmpty() && isFull();
             if (isRunning()) {
                 sources.setFull(subscription.bridge(), blocking);
-                monitor.publishersBlockedBy(sources.blocking(
-                        subscription.bridge(), subscription.wanted().filter()));
+                reportBlockingFlow();
                 scheduleCheck();
             }
         });
+    }
+
+    private void reportBlockingFlow() {
+        String flow = sources.blocking(subscription.bridge(), subscription.wanted().filter());
+        String queue = flow == null ? null : ListenerSources.queueOf(flow);
+        if (queue == null) {
+            monitor.publishersBlockedBy(flow);
+        } else {
+            monitor.publishersBlockedByQueue(queue);
+        }
     }
 
     @Override

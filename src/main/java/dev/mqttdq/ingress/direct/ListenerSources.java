@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** The running flows that the listener feeds, and what they report about it. Thread-safe. */
 public final class ListenerSources {
 
+    /** No bridge's name has a dot. */
+    private static final String QUEUE_PREFIX = "queue.";
+
     private final Map<String, PublishTarget> byFlow = new ConcurrentHashMap<>();
     private final Set<String> draining = ConcurrentHashMap.newKeySet();
     private final Set<String> full = ConcurrentHashMap.newKeySet();
@@ -21,9 +24,14 @@ public final class ListenerSources {
     private volatile boolean standby;
     private volatile Supplier<CompletableFuture<?>> beforeDrain = () -> CompletableFuture.completedFuture(null);
 
-    /** The name under which a queue's flow attaches. No bridge's name has a dot. */
+    /** The name under which a queue's flow attaches. */
     public static String nameOfQueue(String queue) {
-        return "queue." + queue;
+        return QUEUE_PREFIX + queue;
+    }
+
+    /** The inverse of {@link #nameOfQueue}; null for the flow of a bridge. */
+    public static @Nullable String queueOf(String flow) {
+        return flow.startsWith(QUEUE_PREFIX) ? flow.substring(QUEUE_PREFIX.length()) : null;
     }
 
     public void attach(String name, PublishTarget flow) {

@@ -165,14 +165,6 @@ public final class SourceMonitor {
     public void publishersBlockedBy(@Nullable String fullBridge) {
         if (fullBridge == null) {
             clear(Kind.PUBLISHERS_BLOCKED);
-        } else if (fullBridge.startsWith("queue.")) {
-            // No bridge has a dot in its name.
-            String queue = fullBridge.replaceFirst("\\.", " ");
-            show(
-                    Kind.PUBLISHERS_BLOCKED,
-                    true,
-                    queue + " is full and has when_full = wait, which holds up the topics that both receive",
-                    "Add consumers to " + queue + ", raise its limits, or remove its when_full");
         } else {
             show(
                     Kind.PUBLISHERS_BLOCKED,
@@ -182,6 +174,15 @@ public final class SourceMonitor {
                     "Restore delivery at bridge " + fullBridge
                             + ", raise its queue.max_total_bytes, or remove its queue.when_full");
         }
+    }
+
+    /** Like {@link #publishersBlockedBy}, which also clears it. */
+    public void publishersBlockedByQueue(String queue) {
+        show(
+                Kind.PUBLISHERS_BLOCKED,
+                true,
+                "queue " + queue + " is full and has when_full = wait, which holds up the topics that both receive",
+                "Add consumers to queue " + queue + ", raise its limits, or remove its when_full");
     }
 
     /** @param bridges have not subscribed to the topics that move to them; none clears the warning */
