@@ -113,6 +113,43 @@ class ClockStepIT {
         }
     }
 
+    @Test
+    void aDateAYearAheadDeletesNothing(@TempDir Path directory) throws IOException {
+        Path offset = Files.writeString(directory.resolve("offset"), "+0d");
+        int listener = Ports.free();
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber cloud = Subscriber.to(remote, "#");
+                Publisher publisher = Publisher.to(local)) {
+            link.refuse();
+            ServiceProcess.Builder service = service(directory, offset, local, link, listener);
+            try (ServiceProcess first = service.start().awaitReady()) {
+                first.queues().awaitConnected("jobs");
+                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                publisher.publishEach(100, 1, "a/b");
+                first.status().await("up", stats -> stats.queued() == 100);
+                first.queues().await("jobs", counts -> counts.messages() == 100);
+                first.terminate();
+            }
+            try (ServiceProcess second = service.start().awaitReady()) {
+                WholeFile.write(offset, "+365d");
+                await().until(() -> second.log().contains("The system clock stepped"));
+                link.accept();
+                assertThat(cloud.awaitDistinct(100).outOfOrder()).isEmpty();
+                second.terminate();
+            }
+            WholeFile.write(offset, "+0d");
+            try (ServiceProcess third = service.start().awaitReady()) {
+                await().until(() -> Ports.accepts(listener));
+                try (QueueConsumer consumer = QueueConsumer.start(listener, "mqttv5", "$queue/jobs")) {
+                    consumer.awaitLines(100);
+                }
+                assertThat(third.queues().counts("jobs").expired()).isZero();
+            }
+        }
+    }
+
     private static ServiceProcess.Builder service(
             Path directory, Path offset, Mosquitto local, TcpProxy link, int listener) {
         return ServiceProcess.builder("clock-step", directory.resolve("data"))

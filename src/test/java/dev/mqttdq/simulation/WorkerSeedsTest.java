@@ -44,15 +44,17 @@ class WorkerSeedsTest extends WorkQueueScenario {
         boolean grouped = random.nextBoolean();
         boolean lastValue = random.nextInt(4) == 0;
         int devices = random.nextInt(1, 20);
+        boolean limited = grouped && random.nextInt(3) == 0;
         start(
-                "group_levels = %d, is_lastvalue = %s, max_deliveries = %d, ack_timeout = %s, consumer_max_inflight = %d, dispatch_strategy = %s, unsubscribe_grace = 5s"
+                "group_levels = %d, is_lastvalue = %s, max_deliveries = %d, ack_timeout = %s, consumer_max_inflight = %d, dispatch_strategy = %s, unsubscribe_grace = 5s, limits.max_group_message_count = %s"
                         .formatted(
                                 grouped ? 2 : 0,
                                 lastValue,
                                 random.nextInt(1, 5),
                                 pick(random, List.of("0", "3s")),
                                 pick(random, List.of(1, 3, 10, 50)),
-                                pick(random, List.of("random", "round_robin", "least_inflight"))));
+                                pick(random, List.of("random", "round_robin", "least_inflight")),
+                                limited ? Integer.toString(random.nextInt(1, 5)) : "infinity"));
         String bad = fault == BadJob.NONE ? "" : Integer.toString(random.nextInt(JOBS));
         workers.jobTime = job -> ofMillis(random.nextInt(1, 2_900));
         workers.rejects = bad::equals;
@@ -64,15 +66,17 @@ class WorkerSeedsTest extends WorkQueueScenario {
         assertThat(workers.succeeded).doesNotHaveDuplicates();
         // A value counts as replaced if a newer one is acknowledged first.
         assertThat(workers.succeeded.size() - stats().acked()).isBetween(0L, grouped ? 0 : stats().replaced());
-        assertThat(stats().acked() + stats().replaced() + stats().deadLetters()).isEqualTo(JOBS);
+        assertThat(stats().acked() + stats().replaced() + stats().dropped()).isEqualTo(JOBS);
+        assertThat(stats().dropped() - stats().deadLetters()).isBetween(0L, limited ? JOBS - (long) devices : 0);
         assertThat(stats().deadLetters()).isLessThanOrEqualTo(workers.started.contains(bad) ? 1 : 0);
         assertThat(stats().findings())
                 .extracting(QueueFinding::kind)
+                .filteredOn(kind -> !(limited && kind.equals("group_limit")))
                 .isEqualTo(stats().deadLetters() == 0 ? List.of() : List.of("dead_letters"));
         if (fault != BadJob.CRASHES) {
             assertThat(workers.started).filteredOn(job -> !job.equals(bad)).doesNotHaveDuplicates();
         }
-        List<String> required = IntStream.range(lastValue ? JOBS - devices : 0, JOBS)
+        List<String> required = IntStream.range(lastValue || limited ? JOBS - devices : 0, JOBS)
                 .mapToObj(Integer::toString)
                 .toList();
         assertThat(required).filteredOn(job -> !job.equals(bad)).isSubsetOf(workers.succeeded);
