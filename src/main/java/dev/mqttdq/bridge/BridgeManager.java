@@ -269,7 +269,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     @Override
-    public QueueContents kept(String name) {
+    public QueueContents contents(String name) {
         return whileRunning(enabled(name));
     }
 

@@ -49,7 +49,7 @@ public interface BridgeOperations {
      *
      * @throws StorageException if it is not running
      */
-    QueueContents kept(String bridge);
+    QueueContents contents(String bridge);
 
     /**
      * The delivered messages that a bridge keeps; empty if it keeps none.

@@ -220,7 +220,8 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     }
 
     private void reportBlockingFlow() {
-        String flow = sources.blocking(subscription.bridge(), subscription.wanted().filter());
+        String flow =
+                sources.blocking(subscription.bridge(), subscription.wanted().filter());
         String queue = flow == null ? null : ListenerSources.queueOf(flow);
         if (queue == null) {
             monitor.publishersBlockedBy(flow);

@@ -192,7 +192,7 @@ final class ClientSubscriptions {
             return CompletableFuture.completedFuture(null);
         }
         return context.subscriptions()
-                .make(topic)
+                .createIfMissing(topic)
                 .<@Nullable Rejection>handle(
                         (created, failure) -> failure == null ? null : Rejection.notCreated(failure));
     }

@@ -3,9 +3,9 @@ package dev.mqttdq.listener;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     private final PacketIds packetIds;
 
     private record InFlight(
-            QueueSubscription subscription, @Nullable String messageId, Consumer<Boolean> answer) {}
+            QueueSubscription subscription, @Nullable String messageId, Consumer<Boolean> onResponse) {}
 
     /** The messages in flight by packet ID; guarded by this. */
     private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
@@ -86,12 +86,12 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Sends a message, or returns why it cannot. Runs on the loop of the subscription's queue. */
-    Answer send(QueueSubscription subscription, Delivery delivery, Runnable onCapacity) {
+    OfferResult send(QueueSubscription subscription, Delivery delivery, Runnable onCapacity) {
         Options options = subscription.options();
         OutboundPublish publish = QueueSubscription.publish(delivery, subscription.topic(), options);
         if (QueueSubscription.size(publish, options) > maximumPacketSize) {
             reports.tooLarge(client, delivery.message().topic());
-            return Answer.TOO_LARGE;
+            return OfferResult.TOO_LARGE;
         }
         int bytes = delivery.message().weight();
         String messageId = QueueSubscription.messageId(delivery);
@@ -115,12 +115,12 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
                     one.run();
                     other.run();
                 });
-                return Answer.NO_ROOM;
+                return OfferResult.NO_ROOM;
             }
             unwritten++;
             packetIds.sent(packetId);
             resumable.remove(messageId);
-            inflight.put(packetId, new InFlight(subscription, messageId, delivery.answer()));
+            inflight.put(packetId, new InFlight(subscription, messageId, delivery.onResponse()));
             reportInflight();
         }
         ChannelFuture written = channel.writeAndFlush(
@@ -134,7 +134,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
                 channel.close();
             }
         });
-        return Answer.SENT;
+        return OfferResult.SENT;
     }
 
     /**
@@ -165,7 +165,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             }
         }
         if (message != null) {
-            message.answer.accept(consumed);
+            message.onResponse.accept(consumed);
             wake();
         }
     }

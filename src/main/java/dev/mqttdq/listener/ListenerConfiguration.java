@@ -42,7 +42,8 @@ class ListenerConfiguration {
         QueueListener listener = new QueueListener(
                 subscriptions,
                 () -> properties.getQueues().listener(),
-                () -> queues.isOn() || !properties.current().listenerBridges().isEmpty(),
+                () -> queues.isEnabled()
+                        || !properties.current().listenerBridges().isEmpty(),
                 new QueueListener.Environment(
                         bundles,
                         meters,

@@ -7,9 +7,9 @@ import dev.mqttdq.message.UserProperty;
 import dev.mqttdq.mqtt.connection.Packets;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.RelayOptions;
@@ -116,13 +116,13 @@ final class QueueSubscription implements Subscriber {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable onCapacity) {
+    public OfferResult offer(Delivery delivery, Runnable onCapacity) {
         if (ended) {
-            return Answer.NO_ROOM;
+            return OfferResult.NO_ROOM;
         }
         if (noLocal()
                 && delivery.message().properties().userProperties().contains(new UserProperty(PUBLISHER, clientId()))) {
-            return Answer.OWN_MESSAGE;
+            return OfferResult.OWN_MESSAGE;
         }
         return window.send(this, delivery, onCapacity);
     }

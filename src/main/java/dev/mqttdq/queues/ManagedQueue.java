@@ -42,7 +42,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     private final QueueStatus status = new QueueStatus(counters, dispatched);
     private final QueueContext context;
     private volatile QueueDefinition definition;
-    private volatile CommonQueueSettings environment;
+    private volatile CommonQueueSettings commonSettings;
     private final UnitState state;
 
     /** What is reported while the queue does not run. */
@@ -50,9 +50,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     private volatile long lastDeadLetters;
 
-    ManagedQueue(QueueDefinition definition, CommonQueueSettings environment, QueueContext context) {
+    ManagedQueue(QueueDefinition definition, CommonQueueSettings commonSettings, QueueContext context) {
         this.definition = definition;
-        this.environment = environment;
+        this.commonSettings = commonSettings;
         this.context = context;
         state = context.stores().state(definition.id(), counters);
     }
@@ -80,7 +80,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     }
 
     void renewSession(CommonQueueSettings next) {
-        environment = next;
+        commonSettings = next;
         ifRunning(MessageQueue::renewSession);
     }
 
@@ -148,7 +148,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     /** Yields true when the queue has subscribed, and another value if it does not run or the timeout passes. */
     CompletableFuture<?> subscribed() {
         if (ownership().isShared()) {
-            return context.instances().make(definition.settings());
+            return context.instances().createIfMissing(definition.settings());
         }
         MessageQueue running = running();
         return running == null
@@ -161,8 +161,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return definition;
     }
 
-    CommonQueueSettings environment() {
-        return environment;
+    CommonQueueSettings commonSettings() {
+        return commonSettings;
     }
 
     @Override
@@ -183,11 +183,11 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected Optional<String> clientId() {
-        if (!environment.hasSession()) {
+        if (!commonSettings.hasSession()) {
             return Optional.empty();
         }
         return Optional.of(
-                environment.subscription(definition, context.sessions()).clientId());
+                commonSettings.subscription(definition, context.sessions()).clientId());
     }
 
     @Override
@@ -218,7 +218,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 .groupedBy(settings.groupLevels())
                 .waitingWhenFull(settings.waitsWhenFull())
                 .droppingExpired()
-                .preferring(Priority.of(settings, environment.publisher()));
+                .preferring(Priority.of(settings, commonSettings.publisher()));
     }
 
     @Override
@@ -254,7 +254,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         session,
                         letters,
                         whyNotRunning(),
-                        environment.problem(),
+                        commonSettings.problem(),
                         isPaused()),
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
@@ -277,7 +277,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         replaced,
                         expired,
                         counters.drop() - expired - replaced,
-                        session.subscribed() && isOwned() && environment.source() != null,
+                        session.subscribed() && isOwned() && commonSettings.source() != null,
                         assessed.problem(),
                         letters == null ? lastDeadLetters : letters.count(),
                         assessed.findings()),

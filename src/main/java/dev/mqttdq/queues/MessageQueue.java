@@ -60,7 +60,7 @@ final class MessageQueue implements Running {
     private static final long FORWARDING_BYTES = 64L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(MessageQueue.class);
-    static final Duration ANSWER_GRACE = Duration.ofSeconds(3);
+    static final Duration ACK_GRACE = Duration.ofSeconds(3);
     private static final Duration BROWSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final ManagedQueue managed;
@@ -93,14 +93,14 @@ final class MessageQueue implements Running {
         // Keeps message IDs unique across restarts.
         String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
-        intake = new QueueIntake(settings, managed.environment().publisher(), store, enqueued, idPrefix);
+        intake = new QueueIntake(settings, managed.commonSettings().publisher(), store, enqueued, idPrefix);
         deadLetters = context.stores()
                 .deadLetters(managed.definition(), deadLetterBytes(), opening -> deadLetterStore = opening);
         deadLettered = new RepeatedWarning(context.nanoTime());
         sent = context.stores()
                 .sent(
                         managed.definition().id(),
-                        Priority.of(settings, managed.environment().publisher()));
+                        Priority.of(settings, managed.commonSettings().publisher()));
         dispatcher = new Dispatcher(
                 settings,
                 store,
@@ -118,8 +118,8 @@ final class MessageQueue implements Running {
     private InboundFlow newInboundFlow() {
         InboundFlow flow = new InboundFlow(
                 "queue-" + managed.name(),
-                managed.environment().subscription(managed.definition(), context.sessions()),
-                new InboundFlow.Target(List.of(new PartitionChannel(intake::take)), enqueued, MAX_PENDING_BYTES),
+                managed.commonSettings().subscription(managed.definition(), context.sessions()),
+                new InboundFlow.Target(List.of(new PartitionChannel(intake::append)), enqueued, MAX_PENDING_BYTES),
                 new InboundFlow.Context(context.flows(), context.sessions(), runtime));
         flow.adapter().observeFull(() -> stored().waitsAtLimit());
         return flow;
@@ -137,7 +137,7 @@ final class MessageQueue implements Running {
     void reconfigure() {
         MessageQueueSettings settings = managed.definition().settings();
         PartitionSettings storage = managed.partitionSettings(this::deadLetterEvicted);
-        intake.reconfigure(settings, managed.environment().publisher());
+        intake.reconfigure(settings, managed.commonSettings().publisher());
         store.reconfigure(storage);
         deadLetters.reconfigure(deadLetterBytes());
         String former = settings.renamedFrom();
@@ -147,7 +147,7 @@ final class MessageQueue implements Running {
         }
         context.subscriptions().serve(this, names);
         withDispatcher(target -> {
-            sent.prefer(storage.priority());
+            sent.setPriority(storage.priority());
             target.reconfigure(settings);
         });
     }
@@ -315,14 +315,14 @@ final class MessageQueue implements Running {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         boolean accepted = !mayCycle
                 && !stored().waitsAtLimit()
-                && intake.take(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
+                && intake.append(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
     /** Completes when the message is stored. */
     CompletableFuture<Void> put(BridgeMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
-        if (!intake.take(message, AppendListener.of(stored))) {
+        if (!intake.append(message, AppendListener.of(stored))) {
             stored.completeExceptionally(new StorageException(StorageException.Kind.IO, "the message has no key"));
         }
         store.admitPending();
@@ -357,7 +357,7 @@ final class MessageQueue implements Running {
 
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         withDispatcher(target -> target.pause(() -> acknowledged.complete(null)));
-        loop.await(acknowledged, ANSWER_GRACE);
+        loop.await(acknowledged, ACK_GRACE);
     }
 
     @Override

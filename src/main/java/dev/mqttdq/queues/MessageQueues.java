@@ -45,7 +45,7 @@ public interface MessageQueues {
     List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
     /** The stored messages of a queue; fails if it is not running. */
-    QueueContents kept(String name);
+    QueueContents contents(String name);
 
     List<ConsumerView> consumers(String name);
 
@@ -56,9 +56,9 @@ public interface MessageQueues {
     boolean areOpening();
 
     /** Whether message queues are enabled by {@code enable}; {@code auto} means that a queue exists. */
-    boolean isOn();
+    boolean isEnabled();
 
-    /** Registers a non-blocking listener for changes of {@link #isOn}. It runs on the manager's thread. */
+    /** Registers a non-blocking listener for changes of {@link #isEnabled}. It runs on the manager's thread. */
     void whenChanged(Runnable task);
 
     /** The problems that concern no single queue; see {@code QueueRegistry.problems}. */

@@ -153,7 +153,7 @@ final class QueueAutoCreator {
             }
             unconfirmed.add(name);
             return context.instances()
-                    .make(settings)
+                    .createIfMissing(settings)
                     .thenCompose(
                             subscribed -> subscribed ? CompletableFuture.completedFuture(true) : failIfMissing(name));
         });

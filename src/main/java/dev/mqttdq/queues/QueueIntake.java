@@ -49,7 +49,7 @@ final class QueueIntake {
     }
 
     /** Returns whether the message is being stored; the listener gets the result. */
-    boolean take(BridgeMessage message, AppendListener listener) {
+    boolean append(BridgeMessage message, AppendListener listener) {
         KeyRule now = rule;
         try {
             String key = now.expression() == null

@@ -88,7 +88,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         registry.all().forEach(this::register);
         configurations.addListener(this);
         instances.whenChanged(() -> {
-            context.subscriptions().follow();
+            context.subscriptions().updateRelays();
             execute(this::reconcileAll);
         });
     }
@@ -167,7 +167,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         Configuration now = followed();
         inParallel(
                 all().values().stream()
-                        .filter(queue -> !queue.environment().equals(CommonQueueSettings.of(now, queue.definition())))
+                        .filter(queue ->
+                                !queue.commonSettings().equals(CommonQueueSettings.of(now, queue.definition())))
                         .toList(),
                 queue -> queue.renewSession(CommonQueueSettings.of(now, queue.definition())));
     }
@@ -187,7 +188,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     protected boolean refresh() {
         boolean current = definitions.synchronize(isAgreed());
-        context.subscriptions().follow();
+        context.subscriptions().updateRelays();
         whenChanged.forEach(Runnable::run);
         return current;
     }
@@ -236,7 +237,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
-            // A request that was answered with "not ready" must not join a later batch.
+            // A request that has failed with "not ready" must not join a later batch.
             created.cancel(false);
         }
         return awaitSubscribed(settings.name());
@@ -310,7 +311,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public QueueContents kept(String name) {
+    public QueueContents contents(String name) {
         return running(name);
     }
 
@@ -356,7 +357,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public boolean isOn() {
+    public boolean isEnabled() {
         Switch enable = options().enable();
         return enable == Switch.ON || enable == Switch.AUTO && (!all().isEmpty() || instances.haveQueues());
     }
@@ -377,8 +378,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public CompletableFuture<?> make(QueueTopic topic) {
-        return isOn() ? autoCreator.createIfMissing(topic) : CompletableFuture.completedFuture(null);
+    public CompletableFuture<?> createIfMissing(QueueTopic topic) {
+        return isEnabled() ? autoCreator.createIfMissing(topic) : CompletableFuture.completedFuture(null);
     }
 
     @Override
@@ -399,9 +400,9 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @EventListener(ContextClosedEvent.class)
     @Order(Phases.Shutdown.DISPATCH)
     void quiesce() {
-        CompletableFuture<?> answered = context.subscriptions().quiesce();
+        CompletableFuture<?> acknowledged = context.subscriptions().quiesce();
         quiesceAll(ManagedQueue::quiesce);
-        context.network().platform().waiter().awaitAll(List.of(answered), MessageQueue.ANSWER_GRACE);
+        context.network().platform().waiter().awaitAll(List.of(acknowledged), MessageQueue.ACK_GRACE);
     }
 
     @Override

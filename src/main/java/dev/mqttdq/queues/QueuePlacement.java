@@ -63,7 +63,7 @@ final class QueuePlacement {
     private boolean handOver(ManagedQueue queue) {
         QueueDefinition definition = queue.definition();
         CompletableFuture<Boolean> subscribed =
-                handovers.computeIfAbsent(queue, key -> context.instances().make(definition.settings()));
+                handovers.computeIfAbsent(queue, key -> context.instances().createIfMissing(definition.settings()));
         if (!subscribed.isDone() || queues.isStopping(definition.id())) {
             return false;
         }

@@ -35,7 +35,7 @@ final class Subscriptions {
     private final Instances instances;
     private final Network network;
     private final LongSupplier nanoTime;
-    private final Map<String, Named> byName = new HashMap<>();
+    private final Map<String, NameEntry> byName = new HashMap<>();
     private final Map<MessageQueue, Set<String>> namesByQueue = new HashMap<>();
     private final Map<ServerAddress, ConnectionLog> logs = new HashMap<>();
     /** Numbers the relays, for unique user names. */
@@ -49,7 +49,7 @@ final class Subscriptions {
         this.nanoTime = nanoTime;
     }
 
-    private static final class Named {
+    private static final class NameEntry {
 
         private final Set<Subscription> subscriptions = new LinkedHashSet<>();
         private @Nullable MessageQueue queue;
@@ -68,18 +68,18 @@ final class Subscriptions {
     /** Attaches a subscription now or when its queue runs. */
     synchronized Attachment add(QueueTopic topic, Subscriber subscriber) {
         Subscription subscription = new Subscription(topic, subscriber);
-        Named named = byName.computeIfAbsent(topic.name(), name -> new Named());
-        named.subscriptions.add(subscription);
-        subscription.attach(named.queue);
-        subscription.follow();
+        NameEntry entry = byName.computeIfAbsent(topic.name(), name -> new NameEntry());
+        entry.subscriptions.add(subscription);
+        subscription.attach(entry.queue);
+        subscription.updateRelays();
         return subscription;
     }
 
     private synchronized void remove(Subscription subscription) {
-        byName.computeIfPresent(subscription.topic.name(), (name, named) -> {
-            named.subscriptions.remove(subscription);
+        byName.computeIfPresent(subscription.topic.name(), (name, entry) -> {
+            entry.subscriptions.remove(subscription);
 
-            return named.isUnused() ? null : named;
+            return entry.isUnused() ? null : entry;
         });
     }
 
@@ -89,19 +89,19 @@ final class Subscriptions {
         Set<String> affected = new TreeSet<>(names);
         affected.addAll(Objects.requireNonNullElse(before, Set.of()));
         for (String name : affected) {
-            Named named = byName.computeIfAbsent(name, same -> new Named());
-            if (names.contains(name) != (named.queue == queue)) {
-                named.setQueue(names.contains(name) ? queue : null);
+            NameEntry entry = byName.computeIfAbsent(name, same -> new NameEntry());
+            if (names.contains(name) != (entry.queue == queue)) {
+                entry.setQueue(names.contains(name) ? queue : null);
             }
-            if (named.isUnused()) {
+            if (entry.isUnused()) {
                 byName.remove(name);
             }
         }
     }
 
     /** Updates the relays after a change of owners. */
-    synchronized void follow() {
-        all().forEach(Subscription::follow);
+    synchronized void updateRelays() {
+        all().forEach(Subscription::updateRelays);
     }
 
     /** Stops all relays, and completes when their messages in flight are acknowledged. */
@@ -112,13 +112,13 @@ final class Subscriptions {
     }
 
     private Stream<Subscription> all() {
-        return byName.values().stream().flatMap(named -> named.subscriptions.stream());
+        return byName.values().stream().flatMap(entry -> entry.subscriptions.stream());
     }
 
     /** The queue of this name, if it runs. */
     synchronized @Nullable MessageQueue running(String name) {
-        Named named = byName.get(name);
-        return named == null ? null : named.queue;
+        NameEntry entry = byName.get(name);
+        return entry == null ? null : entry.queue;
     }
 
     /** A client's subscription, attached to a queue or waiting for one. */
@@ -178,12 +178,12 @@ final class Subscriptions {
                     notifyQueue(Dispatcher::rebind);
                     // A peer learns the scopes from the SUBSCRIBE.
                     relayFrom(List.of());
-                    follow();
+                    updateRelays();
                 }
             }
         }
 
-        void follow() {
+        void updateRelays() {
             relayFrom(subscriber.capacity() == null ? List.of() : instances.endpoints(topic.name()));
         }
 
@@ -200,12 +200,12 @@ final class Subscriptions {
 
         private Relay relay(PeerListenerEndpoint endpoint) {
             relayed++;
-            ConnectionLog changes =
+            ConnectionLog connectionLog =
                     logs.computeIfAbsent(endpoint.address(), address -> new ConnectionLog("Queue relay", nanoTime));
             String username = PeerListenerEndpoint.USERNAMES + node + "/" + relayed;
             RelayedConsumer relayedConsumer =
                     new RelayedConsumer(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
-            return new Relay(endpoint, username, relayedConsumer, changes, network, nanoTime);
+            return new Relay(endpoint, username, relayedConsumer, connectionLog, network, nanoTime);
         }
     }
 }

@@ -70,7 +70,7 @@ class DocumentedCommandsIT {
                         """.formatted(port("local.server.port"), port("local.management.port")));
         BridgeOperations bridges = service.getBean(BridgeOperations.class);
         await().ignoreExceptions()
-                .untilAsserted(() -> assertThat(bridges.kept("old-bridge")).isNotNull());
+                .untilAsserted(() -> assertThat(bridges.contents("old-bridge")).isNotNull());
         Files.writeString(directory.resolve("service.conf"), KEPT);
         await().until(() -> !bridges.orphans().isEmpty());
     }

@@ -99,7 +99,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
 
     /** All bridges have the same. */
     @Override
-    public QueueContents kept(String bridge) {
+    public QueueContents contents(String bridge) {
         if (!isConfigured(bridge)) {
             throw new UnknownBridgeException(bridge);
         }

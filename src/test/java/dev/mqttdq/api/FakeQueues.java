@@ -82,7 +82,7 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
 
     @Override
     public synchronized void pause(String name, boolean paused) {
-        kept(name);
+        contents(name);
         pausedByName.put(name, paused);
     }
 
@@ -98,13 +98,13 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
 
     @Override
     public List<ConsumerView> consumers(String name) {
-        kept(name);
+        contents(name);
         return List.of(new ConsumerView("worker", 1, 20, List.of("0-1")));
     }
 
     /** All queues have the same. */
     @Override
-    public QueueContents kept(String name) {
+    public QueueContents contents(String name) {
         if (find(name).isEmpty()) {
             throw new QueueRefusedException(QueueRefusedException.Kind.NOT_FOUND, "Message queue not found");
         }
@@ -143,7 +143,7 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
     }
 
     @Override
-    public synchronized boolean isOn() {
+    public synchronized boolean isEnabled() {
         return on;
     }
 

@@ -22,7 +22,7 @@ final class Listeners {
     private static final class NoQueues implements QueueSubscriptions {
 
         @Override
-        public CompletableFuture<?> make(QueueTopic topic) {
+        public CompletableFuture<?> createIfMissing(QueueTopic topic) {
             throw new IllegalStateException("nobody subscribes here");
         }
 

@@ -103,31 +103,33 @@ final class DeviceQueuesBench {
 
     private void create(String source, int atOnce) throws Exception {
         FileSystemUtils.deleteRecursively(directory.resolve(source));
-            try (Mosquitto local = BridgeBench.broker();
-                    ServiceProcess service = autoCreating(source, local, port)) {
-                long cpu = BridgeBench.cpuMicros(service.pid());
-                long written = writtenBytes(service);
-                long start = System.nanoTime();
-                List<BlockingClient> clients = new ArrayList<>();
-                for (int first = 0; first < devices; first += atOnce) {
-                    clients.addAll(createQueues(port, first, first + atOnce));
-                }
-                double seconds = secondsSince(start);
-                System.out.printf(
-                        "| %s | %,d | %,d | %.1f | %.1f | %.0f |%n",
- source, devices, atOnce,
-                        seconds,
-                        (BridgeBench.cpuMicros(service.pid()) - cpu) / 1e6,
-                        (writtenBytes(service) - written) / 1e6);
-                try (BlockingClient publisher =
-                        new BlockingClient(source.equals("local") ? local.port() : port, "publisher", false)) {
-                    publisher.publish(devices, device -> "cmd/" + device);
-                }
-                for (int device = 0; device < devices; device++) {
-                    assertThat(clients.get(device).consume()).isEqualTo(device);
-                }
-                disconnect(clients);
+        try (Mosquitto local = BridgeBench.broker();
+                ServiceProcess service = autoCreating(source, local, port)) {
+            long cpu = BridgeBench.cpuMicros(service.pid());
+            long written = writtenBytes(service);
+            long start = System.nanoTime();
+            List<BlockingClient> clients = new ArrayList<>();
+            for (int first = 0; first < devices; first += atOnce) {
+                clients.addAll(createQueues(port, first, first + atOnce));
             }
+            double seconds = secondsSince(start);
+            System.out.printf(
+                    "| %s | %,d | %,d | %.1f | %.1f | %.0f |%n",
+                    source,
+                    devices,
+                    atOnce,
+                    seconds,
+                    (BridgeBench.cpuMicros(service.pid()) - cpu) / 1e6,
+                    (writtenBytes(service) - written) / 1e6);
+            try (BlockingClient publisher =
+                    new BlockingClient(source.equals("local") ? local.port() : port, "publisher", false)) {
+                publisher.publish(devices, device -> "cmd/" + device);
+            }
+            for (int device = 0; device < devices; device++) {
+                assertThat(clients.get(device).consume()).isEqualTo(device);
+            }
+            disconnect(clients);
+        }
     }
 
     void idle() throws Exception {

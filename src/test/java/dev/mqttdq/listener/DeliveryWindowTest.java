@@ -9,8 +9,8 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -67,7 +67,7 @@ class DeliveryWindowTest {
         loop.close();
     }
 
-    private Answer send() {
+    private OfferResult send() {
         return window.send(
                 subscription,
                 new Delivery(
@@ -82,7 +82,7 @@ class DeliveryWindowTest {
 
     /** The packet identifier of the next message. */
     private int sentId() {
-        assertThat(send()).isEqualTo(Answer.SENT);
+        assertThat(send()).isEqualTo(OfferResult.SENT);
         MqttPublishMessage publish = channel.readOutbound();
         publish.release();
         return publish.variableHeader().packetId();
@@ -93,7 +93,7 @@ class DeliveryWindowTest {
         for (int id = 1; id <= DeliveryWindow.LARGEST; id++) {
             assertThat(sentId()).isEqualTo(id);
         }
-        assertThat(send()).isEqualTo(Answer.NO_ROOM);
+        assertThat(send()).isEqualTo(OfferResult.NO_ROOM);
 
         window.acknowledged(7, true);
         assertThat(sentId()).isEqualTo(7);
@@ -102,7 +102,7 @@ class DeliveryWindowTest {
         window.acknowledged(DeliveryWindow.LARGEST, true);
         assertThat(sentId()).isEqualTo(DeliveryWindow.LARGEST);
         assertThat(sentId()).isEqualTo(3);
-        assertThat(send()).isEqualTo(Answer.NO_ROOM);
+        assertThat(send()).isEqualTo(OfferResult.NO_ROOM);
     }
 
     @Test

@@ -47,7 +47,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
 
     /** Done when {@link #made} is. */
     @Override
-    public CompletableFuture<?> make(QueueTopic topic) {
+    public CompletableFuture<?> createIfMissing(QueueTopic topic) {
         asked.add(topic.name());
         return made;
     }

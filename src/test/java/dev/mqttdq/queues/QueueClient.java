@@ -1,8 +1,8 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ final class QueueClient implements Subscriber, AutoCloseable {
 
     QueueClient(QueueSubscriptions subscriptions, String topic) {
         QueueTopic parsed = QueueTopic.parse(topic).orElseThrow();
-        subscriptions.make(parsed).join();
+        subscriptions.createIfMissing(parsed).join();
         end = subscriptions.subscribe(parsed, this)::close;
     }
 
@@ -38,12 +38,12 @@ final class QueueClient implements Subscriber, AutoCloseable {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable onCapacity) {
+    public OfferResult offer(Delivery delivery, Runnable onCapacity) {
         received.add(delivery);
         if (!silent) {
-            delivery.answer().accept(true);
+            delivery.onResponse().accept(true);
         }
-        return Answer.SENT;
+        return OfferResult.SENT;
     }
 
     /** The first words of the payloads, in order of arrival: the publisher's numbers. */

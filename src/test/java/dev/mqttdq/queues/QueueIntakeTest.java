@@ -65,7 +65,7 @@ class QueueIntakeTest {
     void storesUnderTheKeyOfTheMessage() {
         QueueIntake intake = intake(settings(true, "message.from"));
 
-        assertThat(intake.take(message("t", new UserProperty("from", "device-7")), listener))
+        assertThat(intake.append(message("t", new UserProperty("from", "device-7")), listener))
                 .isTrue();
         assertThat(store.keys()).containsExactly("device-7");
         assertThat(stored).isEqualTo(1);
@@ -73,7 +73,7 @@ class QueueIntakeTest {
 
     @Test
     void storesWithoutAKeyInARegularQueue() {
-        assertThat(intake(settings(false, "message.from")).take(message("t"), listener))
+        assertThat(intake(settings(false, "message.from")).append(message("t"), listener))
                 .isTrue();
 
         assertThat(store.keys()).hasSize(1).containsOnlyNulls();
@@ -81,7 +81,7 @@ class QueueIntakeTest {
 
     @Test
     void skipsAndCountsAMessageWithoutAKey() {
-        assertThat(intake(settings(true, "message.from")).take(message("t"), listener))
+        assertThat(intake(settings(true, "message.from")).append(message("t"), listener))
                 .isFalse();
 
         assertThat(store.keys()).isEmpty();
@@ -93,8 +93,8 @@ class QueueIntakeTest {
     @Test
     void assignsEachMessageAUniqueId() {
         QueueIntake intake = intake(settings(true, "message.id"));
-        intake.take(message("t"), listener);
-        intake.take(message("t"), listener);
+        intake.append(message("t"), listener);
+        intake.append(message("t"), listener);
 
         assertThat(store.keys()).doesNotHaveDuplicates().hasSize(2);
     }
@@ -103,11 +103,11 @@ class QueueIntakeTest {
     void appliesANewExpressionAndPropertyImmediately() {
         QueueIntake intake = intake(settings(true, "message.from"));
         BridgeMessage message = message("t", new UserProperty("from", "a"), new UserProperty("client", "b"));
-        intake.take(message, listener);
+        intake.append(message, listener);
         intake.reconfigure(settings(true, "message.from"), from("client"));
-        intake.take(message, listener);
+        intake.append(message, listener);
         intake.reconfigure(settings(true, "message.topic"), from("client"));
-        intake.take(message, listener);
+        intake.append(message, listener);
 
         assertThat(store.keys()).containsExactly("a", "b", "t");
     }

@@ -97,7 +97,7 @@ class QueueManagerTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> make(MessageQueueSettings settings) {
+        public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings settings) {
             return CompletableFuture.completedFuture(true);
         }
     }
@@ -144,7 +144,7 @@ class QueueManagerTest {
                 .untilAsserted(() -> assertThat(manager.queues())
                         .extracting(view -> view.definition().name())
                         .containsExactly("orders"));
-        assertThat(manager.isOn()).isTrue();
+        assertThat(manager.isEnabled()).isTrue();
     }
 
     @Test
@@ -211,7 +211,7 @@ class QueueManagerTest {
         manager.start();
 
         await().until(() -> instances.received.size() == 2);
-        await().untilAsserted(() -> assertThat(manager.kept("a")
+        await().untilAsserted(() -> assertThat(manager.contents("a")
                         .deadLetters()
                         .messages()
                         .find(any -> true, 10, null)

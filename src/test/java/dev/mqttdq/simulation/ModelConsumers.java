@@ -1,8 +1,8 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,12 +74,12 @@ final class ModelConsumers {
                     }
 
                     @Override
-                    public Answer offer(Delivery delivery, Runnable onCapacity) {
+                    public OfferResult offer(Delivery delivery, Runnable onCapacity) {
                         Message message = ledger.of(delivery.message().payload());
                         ledger.sent(message);
                         ledger.rejected(message);
                         received.accept(message);
-                        return Answer.SENT;
+                        return OfferResult.SENT;
                     }
                 })::close;
     }
@@ -103,9 +103,9 @@ final class ModelConsumers {
         }
 
         @Override
-        public Answer offer(Delivery delivery, Runnable onCapacity) {
+        public OfferResult offer(Delivery delivery, Runnable onCapacity) {
             if (since != connection) {
-                return Answer.NO_ROOM;
+                return OfferResult.NO_ROOM;
             }
             Message message = ledger.of(delivery.message().payload());
             ledger.sent(message);
@@ -116,7 +116,7 @@ final class ModelConsumers {
                     respond(message, delivery);
                 }
             });
-            return Answer.SENT;
+            return OfferResult.SENT;
         }
 
         private void respond(Message message, Delivery delivery) {
@@ -127,7 +127,7 @@ final class ModelConsumers {
             } else {
                 ledger.rejected(message);
             }
-            delivery.answer().accept(accepted);
+            delivery.onResponse().accept(accepted);
         }
     }
 }

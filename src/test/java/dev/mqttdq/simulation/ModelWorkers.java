@@ -5,8 +5,8 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -80,15 +80,15 @@ final class ModelWorkers {
         }
 
         @Override
-        public Answer offer(Delivery delivery, Runnable onCapacity) {
+        public OfferResult offer(Delivery delivery, Runnable onCapacity) {
             if (closed || leaving) {
-                return Answer.NO_ROOM;
+                return OfferResult.NO_ROOM;
             }
             received.add(nameOf(delivery));
             onReceived.accept(nameOf(delivery));
             prefetched.add(delivery);
             site.scheduler.after(ofMillis(1), this::work);
-            return Answer.SENT;
+            return OfferResult.SENT;
         }
 
         /** Unsubscribes, finishes the running jobs, and disconnects. */
@@ -131,7 +131,7 @@ final class ModelWorkers {
                 if (success) {
                     succeeded.add(job);
                 }
-                delivery.answer().accept(success);
+                delivery.onResponse().accept(success);
                 work();
             }
         }

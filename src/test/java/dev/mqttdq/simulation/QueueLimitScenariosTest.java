@@ -4,8 +4,8 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.response.queue.QueueStats;
 import java.nio.file.Path;
@@ -50,9 +50,9 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
     }
 
     @Override
-    public Answer offer(Delivery delivery, Runnable onCapacity) {
+    public OfferResult offer(Delivery delivery, Runnable onCapacity) {
         offered.add(delivery);
-        return Answer.SENT;
+        return OfferResult.SENT;
     }
 
     /** Each message has 10,000 bytes. */
@@ -106,7 +106,7 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
         subscribe();
         assertThat(offeredAfter(60)).hasSize(2);
 
-        offered.get(0).answer().accept(true);
+        offered.get(0).onResponse().accept(true);
         assertThat(offeredAfter(60)).containsExactly("d/0", "d/1", "d/2");
     }
 
@@ -125,12 +125,12 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
         subscribe();
         offeredAfter(1);
 
-        offered.get(0).answer().accept(false);
+        offered.get(0).onResponse().accept(false);
         assertThat(offeredAfter(7)).hasSize(1);
         assertThat(offeredAfter(4)).hasSize(2);
-        offered.get(1).answer().accept(false);
+        offered.get(1).onResponse().accept(false);
         assertThat(offeredAfter(60)).hasSize(2);
-        assertThat(site.queues.operations().kept("q").deadLetters().count()).isOne();
+        assertThat(site.queues.operations().contents("q").deadLetters().count()).isOne();
     }
 
     @Test
@@ -139,6 +139,6 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
         site.run();
 
         assertThat(stats().dropped()).isEqualTo(99);
-        assertThat(site.queues.operations().kept("q").deadLetters().count()).isBetween(10L, 53L);
+        assertThat(site.queues.operations().contents("q").deadLetters().count()).isBetween(10L, 53L);
     }
 }

@@ -101,7 +101,7 @@ final class ScriptedBridges {
      * Deletes the first message of a partition if it has this topic. An operator's request would block the only thread.
      */
     static void deleteIfFirst(BridgeAssembly bridges, String bridge, String topic) {
-        Object waiting = bridges.operations().kept(bridge).waiting();
+        Object waiting = bridges.operations().contents(bridge).waiting();
         for (Object each : (List<?>) new DirectFieldAccessor(waiting).getPropertyValue("partitions")) {
             PartitionQueue partition = (PartitionQueue) each;
             partition

@@ -46,7 +46,7 @@ final class WireConsumers implements QueueSubscriptions {
     }
 
     @Override
-    public CompletableFuture<?> make(QueueTopic topic) {
+    public CompletableFuture<?> createIfMissing(QueueTopic topic) {
         throw new UnsupportedOperationException("the queue is declared");
     }
 

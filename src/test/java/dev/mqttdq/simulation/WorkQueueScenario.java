@@ -50,6 +50,6 @@ abstract class WorkQueueScenario {
     }
 
     long deadLetters() {
-        return site.queues.operations().kept("q").deadLetters().count();
+        return site.queues.operations().contents("q").deadLetters().count();
     }
 }

@@ -39,7 +39,7 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public CompletableFuture<Boolean> make(MessageQueueSettings settings) {
+    public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings settings) {
         throw new IllegalStateException("there is nobody to ask");
     }
 
@@ -55,17 +55,17 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public CompletableFuture<Answer> ask(String queue, Request request) {
+    public CompletableFuture<Response> send(String queue, Request request) {
         throw new IllegalStateException("there is nobody to ask");
     }
 
     @Override
-    public List<CompletableFuture<Answer>> askFormer(String queue, Request request) {
+    public List<CompletableFuture<Response>> sendToFormerOwners(String queue, Request request) {
         return List.of();
     }
 
     @Override
-    public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
+    public Map<String, CompletableFuture<Response>> sendToPeers(Request request) {
         return Map.of();
     }
 }

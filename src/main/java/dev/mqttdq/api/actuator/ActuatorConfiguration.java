@@ -182,7 +182,7 @@ public class ActuatorConfiguration {
     }
 
     private static boolean haveBegun(MessageQueues queues) {
-        return !queues.isOn()
+        return !queues.isEnabled()
                 || !queues.areOpening()
                         && queues.queues().stream()
                                 .map(QueueView::stats)

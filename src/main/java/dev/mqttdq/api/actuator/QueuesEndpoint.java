@@ -34,7 +34,7 @@ class QueuesEndpoint {
 
     @ReadOperation
     ObjectNode queues() {
-        ObjectNode json = PluginApi.object().put("enabled", queues.isOn()).putPOJO("problems", queues.problems());
+        ObjectNode json = PluginApi.object().put("enabled", queues.isEnabled()).putPOJO("problems", queues.problems());
         json.putArray("queues").addAll(queues.queues().stream().map(this::json).toList());
         return json;
     }

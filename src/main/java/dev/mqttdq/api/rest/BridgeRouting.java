@@ -2,8 +2,8 @@ package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.owners.BridgeOwners;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +49,8 @@ class BridgeRouting extends OwnerRouting {
     }
 
     @Override
-    CompletableFuture<Answer> send(String bridge, Request request) {
-        return owners.ask(bridge, request);
+    CompletableFuture<Response> send(String bridge, Request request) {
+        return owners.send(bridge, request);
     }
 
     /** @param path below the plugin API's base */

@@ -2,8 +2,8 @@ package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -57,7 +57,7 @@ final class Forwarding {
         return new Request("GET", path, null, caller.body(), caller.user(), caller.roles());
     }
 
-    static void copy(Answer answer, HttpServletResponse response) throws IOException {
+    static void copy(Response answer, HttpServletResponse response) throws IOException {
         response.setStatus(answer.status());
         response.setContentType(answer.contentType());
         if (answer.status() == HttpStatus.SERVICE_UNAVAILABLE.value()) {
@@ -67,7 +67,7 @@ final class Forwarding {
     }
 
     /** An error response becomes an exception. */
-    static JsonNode json(Answer answer) {
+    static JsonNode json(Response answer) {
         JsonNode body = JsonMapper.shared().readTree(answer.body());
         if (answer.status() != HttpStatus.OK.value()) {
             throw new ResponseStatusException(

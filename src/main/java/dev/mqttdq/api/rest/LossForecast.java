@@ -119,12 +119,12 @@ final class LossForecast implements ConfigurationListener {
                                 subject,
                                 DROPS,
                                 "queued messages",
-                                () -> bridges.kept(name).waiting()),
+                                () -> bridges.contents(name).waiting()),
                         letters.describe(
                                 subject,
                                 DROPS,
                                 "dead letters",
-                                () -> bridges.kept(name).deadLetters().messages()),
+                                () -> bridges.contents(name).deadLetters().messages()),
                         copies.describe(
                                 subject,
                                 DROPS,
@@ -171,12 +171,12 @@ final class LossForecast implements ConfigurationListener {
                                 subject,
                                 verb,
                                 "queued messages",
-                                () -> queues.kept(name).waiting()),
+                                () -> queues.contents(name).waiting()),
                         letters.describe(
                                 subject,
                                 DROPS,
                                 "dead letters",
-                                () -> queues.kept(name).deadLetters().messages()))
+                                () -> queues.contents(name).deadLetters().messages()))
                 .flatMap(Optional::stream)
                 .toList();
     }

@@ -52,7 +52,7 @@ abstract class MessagesController {
         private final BridgeRouting routing;
 
         OfBridges(BridgeOperations bridges, MessageExport export, MessageClock clock, BridgeRouting routing) {
-            super(bridges::kept, export, clock);
+            super(bridges::contents, export, clock);
             this.routing = routing;
         }
 
@@ -73,7 +73,7 @@ abstract class MessagesController {
         private final QueueRouting routing;
 
         OfQueues(MessageQueues queues, MessageExport export, MessageClock clock, QueueRouting routing) {
-            super(queues::kept, export, clock);
+            super(queues::contents, export, clock);
             this.routing = routing;
         }
 

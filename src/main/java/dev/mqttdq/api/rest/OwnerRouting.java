@@ -1,8 +1,8 @@
 package dev.mqttdq.api.rest;
 
 import dev.mqttdq.cluster.view.PeerException;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -36,7 +36,7 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
     /** Whether this instance handles the request. Fails for a forwarded request that it cannot handle. */
     abstract boolean isHere(String name, HttpServletRequest request);
 
-    abstract CompletableFuture<Answer> send(String name, Request request);
+    abstract CompletableFuture<Response> send(String name, Request request);
 
     /** The owner has responded to a forwarded request without an error. */
     void ownerSucceeded(String name, HttpServletRequest request) {}
@@ -48,7 +48,7 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
         if (name == null || isHere(name, request)) {
             return true;
         }
-        Answer answer = forward(name, request, Forwarding.body(request));
+        Response answer = forward(name, request, Forwarding.body(request));
         if (answer.status() < HttpStatus.BAD_REQUEST.value()) {
             ownerSucceeded(name, request);
         }
@@ -56,7 +56,7 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
         return false;
     }
 
-    final Answer forward(String name, HttpServletRequest request, byte[] body) {
+    final Response forward(String name, HttpServletRequest request, byte[] body) {
         return await(name, Forwarding.request(request, body));
     }
 
@@ -65,7 +65,7 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
         return Forwarding.json(await(name, Forwarding.get(path, request)));
     }
 
-    private Answer await(String name, Request request) {
+    private Response await(String name, Request request) {
         try {
             return send(name, request).join();
         } catch (CompletionException e) {

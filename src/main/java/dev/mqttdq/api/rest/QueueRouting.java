@@ -8,9 +8,9 @@ import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueuePage;
@@ -75,8 +75,8 @@ class QueueRouting extends OwnerRouting {
     }
 
     @Override
-    CompletableFuture<Answer> send(String queue, Request request) {
-        return instances.ask(queue, request);
+    CompletableFuture<Response> send(String queue, Request request) {
+        return instances.send(queue, request);
     }
 
     @Override
@@ -94,8 +94,8 @@ class QueueRouting extends OwnerRouting {
     @Override
     void ownerSucceeded(String queue, HttpServletRequest request) {
         if (appliesToFormerOwners(request)) {
-            for (CompletableFuture<Answer> former :
-                    instances.askFormer(queue, Forwarding.request(request, new byte[0]))) {
+            for (CompletableFuture<Response> former :
+                    instances.sendToFormerOwners(queue, Forwarding.request(request, new byte[0]))) {
                 try {
                     former.join();
                 } catch (CompletionException e) {
@@ -209,8 +209,8 @@ class QueueRouting extends OwnerRouting {
     }
 
     /** The responses of all peers by address; empty for a request that a peer forwarded. */
-    Map<String, CompletableFuture<Answer>> ofOthers(HttpServletRequest request, byte[] body) {
-        return Forwarding.isForwarded(request) ? Map.of() : instances.askOthers(Forwarding.request(request, body));
+    Map<String, CompletableFuture<Response>> ofOthers(HttpServletRequest request, byte[] body) {
+        return Forwarding.isForwarded(request) ? Map.of() : instances.sendToPeers(Forwarding.request(request, body));
     }
 
     /**
@@ -223,7 +223,7 @@ class QueueRouting extends OwnerRouting {
             Paging page,
             List<QueueView> own,
             Function<QueueView, Map<String, Object>> json,
-            Map<String, CompletableFuture<Answer>> others) {
+            Map<String, CompletableFuture<Response>> others) {
         List<JsonNode> queues = own.stream()
                 .filter(queue -> queue.definition().name().compareTo(page.after()) > 0)
                 .limit(page.limit() + 1L)
@@ -231,9 +231,9 @@ class QueueRouting extends OwnerRouting {
                 .collect(Collectors.toCollection(ArrayList::new));
         boolean more = false;
         List<FailedNode> failed = new ArrayList<>();
-        for (Map.Entry<String, CompletableFuture<Answer>> other : others.entrySet()) {
+        for (Map.Entry<String, CompletableFuture<Response>> other : others.entrySet()) {
             try {
-                Answer answer = other.getValue().join();
+                Response answer = other.getValue().join();
                 JsonNode part = JSON.readTree(answer.body());
                 if (answer.status() == 200) {
                     QueuePage ofPeer = Responses.read(part, QueuePage.class);

@@ -17,7 +17,7 @@ import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
-import dev.mqttdq.queues.placement.Instances.Answer;
+import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
@@ -121,7 +121,7 @@ class QueuesController {
             HttpServletRequest request) {
         Paging page = Paging.asked(limit, DEFAULT_LIMIT, cursor);
         requireEnabled();
-        Map<String, CompletableFuture<Answer>> others = routing.ofOthers(request, new byte[0]);
+        Map<String, CompletableFuture<Response>> others = routing.ofOthers(request, new byte[0]);
         long free = freeBytes();
         return polled.answer(QueueRouting.list(page, routing.own(), queue -> tree(queue, free), others));
     }
@@ -147,7 +147,7 @@ class QueuesController {
                     Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
         }
         if (!routing.isHere(settings.name(), request)) {
-            Answer answer = routing.forward(
+            Response answer = routing.forward(
                     settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
             Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(answer.body());
             return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, warnings));
@@ -334,7 +334,7 @@ class QueuesController {
         List<String> failed = new ArrayList<>();
         routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
             try {
-                Answer answer = asked.join();
+                Response answer = asked.join();
                 if (answer.status() != HttpStatus.NO_CONTENT.value()) {
                     failed.add(peer + " responded with " + new String(answer.body(), StandardCharsets.UTF_8));
                 }

@@ -73,7 +73,7 @@ final class BacklogTransfer {
     }
 
     private boolean send(String name) {
-        StoredMessages backlog = queues.kept(name).waiting();
+        StoredMessages backlog = queues.contents(name).waiting();
         TransferCursor cursor = cursors.computeIfAbsent(name, queue -> new TransferCursor(MAX_BATCH_BYTES));
         List<Found> batch = cursor.nextBatch(backlog);
         if (batch.isEmpty()) {

@@ -4,8 +4,8 @@ import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerException;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
@@ -34,7 +34,7 @@ public final class BridgeOwners {
     }
 
     /** Fails with the reason if there is no owner or it does not respond. */
-    public CompletableFuture<Answer> ask(String bridge, Request request) {
+    public CompletableFuture<Response> send(String bridge, Request request) {
         LogId unit = bridges.unit(bridge).orElseThrow(() -> new UnknownBridgeException(bridge));
         Ownership.Member owner = ownership.owner(unit);
         if (owner == null) {

@@ -9,7 +9,6 @@ import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -194,11 +193,11 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public CompletableFuture<Answer> ask(String queue, Request request) {
+    public CompletableFuture<Response> send(String queue, Request request) {
         List<ServerAddress> peers = view.peers();
         return peers.isEmpty()
                 ? CompletableFuture.failedFuture(new PeerException("no cluster peers are configured"))
-                : ask(Instances.owner(queue, peers), request);
+                : send(Instances.owner(queue, peers), request);
     }
 
     @Override
@@ -208,21 +207,21 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     @Override
-    public List<CompletableFuture<Answer>> askFormer(String queue, Request request) {
+    public List<CompletableFuture<Response>> sendToFormerOwners(String queue, Request request) {
         View now = view;
         ServerAddress owner = now.peers().isEmpty() ? null : Instances.owner(queue, now.peers());
         // What they said last may be older than the list, and this instance itself may be one of them.
         return Stream.concat(Stream.ofNullable(now.self()), now.others().keySet().stream())
                 .filter(peer -> !peer.equals(owner))
-                .map(peer -> ask(peer, request))
+                .map(peer -> send(peer, request))
                 .toList();
     }
 
     @Override
-    public CompletableFuture<Boolean> make(MessageQueueSettings queue) {
+    public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings queue) {
         byte[] body = JSON.writeValueAsBytes(EffectiveConfiguration.queue(queue, Map.of()));
 
-        return ask(queue.name(), request("POST", "/api/v5/queues", body))
+        return send(queue.name(), request("POST", "/api/v5/queues", body))
                 .thenCompose(made -> made.status() == 200
                         ? CompletableFuture.completedFuture(made)
                         // It may be there already.
@@ -248,7 +247,7 @@ public final class QueuePeers extends RemoteQueues {
                 });
     }
 
-    private boolean isSubscribed(String queue, Answer answer) {
+    private boolean isSubscribed(String queue, Response answer) {
         if (answer.status() != 200) {
             notMade(queue, new String(answer.body(), StandardCharsets.UTF_8));
         }

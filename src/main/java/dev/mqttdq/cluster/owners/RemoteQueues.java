@@ -11,7 +11,6 @@ import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -88,9 +87,9 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     abstract Stream<ServerAddress> otherPeers();
 
     @Override
-    public Map<String, CompletableFuture<Answer>> askOthers(Request request) {
-        Map<String, CompletableFuture<Answer>> answers = new LinkedHashMap<>();
-        otherPeers().forEach(peer -> answers.put(peer.toString(), ask(peer, request)));
+    public Map<String, CompletableFuture<Response>> sendToPeers(Request request) {
+        Map<String, CompletableFuture<Response>> answers = new LinkedHashMap<>();
+        otherPeers().forEach(peer -> answers.put(peer.toString(), send(peer, request)));
         return answers;
     }
 
@@ -113,13 +112,13 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
         loop.close();
     }
 
-    CompletableFuture<Answer> describe(String queue) {
-        return ask(
+    CompletableFuture<Response> describe(String queue) {
+        return send(
                 queue,
                 request("GET", "/api/v5/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), new byte[0]));
     }
 
-    static boolean isSubscribed(Answer description) {
+    static boolean isSubscribed(Response description) {
         return description.status() == 200
                 && JSON.readTree(description.body())
                         .at("/stats/local_connected")
@@ -132,7 +131,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
         messageClock = clock;
     }
 
-    CompletableFuture<Answer> ask(ServerAddress peer, Request request) {
+    CompletableFuture<Response> send(ServerAddress peer, Request request) {
         Duration limit = request.method().equals("GET") ? settings.get().timeout() : CHANGE_TIMEOUT;
         return client.pass(peer, request, limit).handle((answer, failure) -> {
             if (failure != null) {
@@ -167,7 +166,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     private CompletableFuture<byte[]> post(String queue, String path, Object body) {
         String query = "?now=" + messageClock.millis() + "&name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8);
-        return ask(queue, request("POST", path + query, JSON.writeValueAsBytes(body)))
+        return send(queue, request("POST", path + query, JSON.writeValueAsBytes(body)))
                 .thenApply(response -> {
                     if (response.status() >= 300) {
                         throw new PeerException("HTTP " + response.status() + ": "

@@ -9,7 +9,6 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
@@ -152,7 +151,7 @@ public final class SharedQueuePeers extends RemoteQueues {
 
     /** The queue is in the shared registry already, so this only waits until it misses no message. */
     @Override
-    public CompletableFuture<Boolean> make(MessageQueueSettings queue) {
+    public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings queue) {
         CompletableFuture<Boolean> subscribed = new CompletableFuture<Boolean>()
                 .completeOnTimeout(false, SUBSCRIBE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         pollUntilSubscribed(queue.name(), subscribed);
@@ -210,10 +209,10 @@ public final class SharedQueuePeers extends RemoteQueues {
     }
 
     @Override
-    public CompletableFuture<Answer> ask(String queue, Request request) {
+    public CompletableFuture<Response> send(String queue, Request request) {
         Optional<LogId> unit = unit(queue);
         return unit.map(ownership::owner)
-                .map(owner -> ask(owner.address(), request))
+                .map(owner -> send(owner.address(), request))
                 .orElseGet(() -> CompletableFuture.failedFuture(new PeerException(unit.map(ownership::whyUnowned)
                         .or(() -> Optional.ofNullable(engine.problem()))
                         .orElse("the queue was deleted"))));
@@ -226,7 +225,7 @@ public final class SharedQueuePeers extends RemoteQueues {
 
     /** A former owner keeps nothing. */
     @Override
-    public List<CompletableFuture<Answer>> askFormer(String queue, Request request) {
+    public List<CompletableFuture<Response>> sendToFormerOwners(String queue, Request request) {
         return List.of();
     }
 }

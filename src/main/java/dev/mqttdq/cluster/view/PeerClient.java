@@ -1,8 +1,8 @@
 package dev.mqttdq.cluster.view;
 
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -74,18 +74,18 @@ public final class PeerClient implements AutoCloseable {
 
     private CompletableFuture<byte[]> read(ServerAddress address, String path, Duration limit) {
         Request read = new Request("GET", path, null, new byte[0], "instance", List.of());
-        return send(address, read, false, limit).thenApply(Answer::body);
+        return send(address, read, false, limit).thenApply(Response::body);
     }
 
     /** Forwards a request and returns any response, except a rejection of the cluster secret. */
-    public CompletableFuture<Answer> pass(ServerAddress address, Request passed, Duration limit) {
+    public CompletableFuture<Response> pass(ServerAddress address, Request passed, Duration limit) {
         return send(address, passed, true, limit);
     }
 
     /**
      * @param any whether to return the response regardless of its status
      */
-    private CompletableFuture<Answer> send(ServerAddress address, Request asked, boolean any, Duration limit) {
+    private CompletableFuture<Response> send(ServerAddress address, Request asked, boolean any, Duration limit) {
         HttpRequest.Builder request;
         try {
             request = HttpRequest.newBuilder(access.uri(address, asked.path()));
@@ -116,7 +116,7 @@ public final class PeerClient implements AutoCloseable {
         return exchange.copy()
                 .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((answer, failure) -> exchange.cancel(true))
-                .thenApply(response -> new Answer(
+                .thenApply(response -> new Response(
                         response.statusCode(),
                         response.headers().firstValue("Content-Type").orElse("application/json"),
                         response.body()));

@@ -2,8 +2,8 @@ package dev.mqttdq.cluster.view;
 
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.placement.Instances.Answer;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.response.FailedNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ public final class PeerRequests {
         return new Responses(bodies, failed);
     }
 
-    private static JsonNode body(Answer answer) {
+    private static JsonNode body(Response answer) {
         JsonNode body = JsonMapper.shared().readTree(answer.body());
         if (answer.status() != 200) {
             throw new PeerException("returned HTTP " + answer.status() + ": "

@@ -1,8 +1,8 @@
 package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.store.StoredMessages.Place;
 import java.util.Collection;
@@ -40,7 +40,7 @@ public final class Consumer {
     private final TreeMap<Long, Sent> overdue = new TreeMap<>();
 
     private long deliveries;
-    private long lastAnswered;
+    private long lastResponded;
 
     /** When the client could start on its oldest message in flight. */
     private long startedAtNanos;
@@ -110,9 +110,9 @@ public final class Consumer {
         return inflight.isEmpty() && pendingOverdue().isEmpty();
     }
 
-    /** The messages that have timed out, and that it may still be working on, because it has answered no later one. */
+    /** Its timed-out messages that it may still be working on, because it has responded to no later one. */
     Collection<Sent> pendingOverdue() {
-        return overdue.isEmpty() ? List.of() : overdue.tailMap(lastAnswered).values();
+        return overdue.isEmpty() ? List.of() : overdue.tailMap(lastResponded).values();
     }
 
     /** Whether it has this message already, behind another one that has timed out. A copy would only run twice. */
@@ -136,16 +136,16 @@ public final class Consumer {
      *
      * @param alone whether to send nothing else until the client responds
      */
-    Answer offer(Sent sent, Delivery delivery, boolean alone, Runnable onCapacity) {
-        Answer answer = Answer.NO_ROOM;
+    OfferResult offer(Sent sent, Delivery delivery, boolean alone, Runnable onCapacity) {
+        OfferResult result = OfferResult.NO_ROOM;
         try {
             if (subscriber != null) {
-                answer = subscriber.offer(delivery, onCapacity);
+                result = subscriber.offer(delivery, onCapacity);
             }
         } catch (RuntimeException e) {
             log.error("Cannot dispatch a message to {}; please report this bug", clientId, e);
         }
-        if (answer == Answer.SENT) {
+        if (result == OfferResult.SENT) {
             if (isIdle()) {
                 progressedAtNanos = sent.atNanos();
             }
@@ -155,11 +155,11 @@ public final class Consumer {
             inflight.add(sent);
             exclusive = alone;
             batchSize = Math.min(2 * batchSize, MAX_BATCH);
-        } else if (answer == Answer.NO_ROOM) {
+        } else if (result == OfferResult.NO_ROOM) {
             blocked = true;
             batchSize = 1;
         }
-        return answer;
+        return result;
     }
 
     /** Its connection has room again. */
@@ -168,7 +168,7 @@ public final class Consumer {
     }
 
     /** Removes an acknowledged or rejected delivery; returns false if it was not in flight. */
-    boolean answered(Sent sent, long now) {
+    boolean responded(Sent sent, long now) {
         boolean wasOldest = !inflight.isEmpty() && inflight.iterator().next().equals(sent);
         if (!inflight.remove(sent)) {
             return false;
@@ -178,8 +178,8 @@ public final class Consumer {
         return true;
     }
 
-    /** Like {@link #answered}, for a delivery that has timed out. */
-    boolean answeredLate(Sent sent, long now) {
+    /** Like {@link #responded}, for a delivery that has timed out. */
+    boolean respondedLate(Sent sent, long now) {
         if (overdue.remove(sent.number()) == null) {
             return false;
         }
@@ -188,7 +188,7 @@ public final class Consumer {
     }
 
     private void progressed(Sent sent, boolean startsNext, long now) {
-        lastAnswered = Math.max(lastAnswered, sent.number());
+        lastResponded = Math.max(lastResponded, sent.number());
         progressedAtNanos = now;
         if (startsNext) {
             startedAtNanos = now;

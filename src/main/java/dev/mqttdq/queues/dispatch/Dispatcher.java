@@ -4,8 +4,8 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
@@ -185,9 +185,9 @@ public final class Dispatcher {
         return (int) consumers.of(group).count();
     }
 
-    private void answered(Consumer consumer, Consumer.Sent sent, boolean consumed) {
+    private void responded(Consumer consumer, Consumer.Sent sent, boolean consumed) {
         long now = loop.nanoTime();
-        if (consumer.answered(sent, now)) {
+        if (consumer.responded(sent, now)) {
             counters.inflight.decrementAndGet();
             if (consumed) {
                 redelivery.settle(sent.message().offset, Settlement.PUBLISHED);
@@ -195,7 +195,7 @@ public final class Dispatcher {
                 counters.rejected.increment();
                 redelivery.rejected(consumer, sent.message());
             }
-        } else if (consumer.answeredLate(sent, now) && consumed) {
+        } else if (consumer.respondedLate(sent, now) && consumed) {
             redelivery.acknowledgedLate(sent.message().offset);
         }
         if (leaving.containsKey(consumer) && consumer.isIdle()) {
@@ -312,7 +312,7 @@ public final class Dispatcher {
         redelivery.notAccepted(state);
     }
 
-    private Answer offerTo(Consumer consumer, DeliveryState state, String id, BridgeMessage message) {
+    private OfferResult offerTo(Consumer consumer, DeliveryState state, String id, BridgeMessage message) {
         Consumer.Sent sent = consumer.nextDelivery(state, loop.nanoTime());
         Delivery delivery = new Delivery(
                 state.offset,
@@ -320,7 +320,7 @@ public final class Dispatcher {
                 settings.topicForm(),
                 message,
                 state.attempts + 1,
-                consumed -> loop.execute(() -> answered(consumer, sent, consumed)));
+                consumed -> loop.execute(() -> responded(consumer, sent, consumed)));
         boolean alone = redelivery.isSuspect(state) && consumer.isIdle();
         return consumer.offer(sent, delivery, alone, () -> loop.execute(() -> unblock(consumer)));
     }

@@ -20,7 +20,7 @@ public interface QueueSubscriptions {
      * @return completes when the queue has subscribed, and at once if nothing is to be created; fails with a
      *     {@code QueueRefusedException} if the creation is refused or times out
      */
-    CompletableFuture<?> make(QueueTopic topic);
+    CompletableFuture<?> createIfMissing(QueueTopic topic);
 
     /**
      * Attaches a subscription as soon as its queue exists with the filter that the topic names. It survives the
@@ -79,7 +79,7 @@ public interface QueueSubscriptions {
          *
          * @param onCapacity to be run from any thread when there is room after {@code NO_ROOM}; does not block
          */
-        Answer offer(Delivery delivery, Runnable onCapacity);
+        OfferResult offer(Delivery delivery, Runnable onCapacity);
     }
 
     /** A client's maximum messages in flight and maximum packet size. */
@@ -93,7 +93,7 @@ public interface QueueSubscriptions {
      * @param form selects the topic of the delivery
      * @param message as published, but with the remaining Message Expiry Interval
      * @param attempt 1 for the first delivery to any consumer
-     * @param answer gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any
+     * @param onResponse gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any
      *     other, which offers it to another subscriber. Thread-safe and non-blocking; ignored once the subscription
      *     has ended. It does not retain the message.
      */
@@ -103,10 +103,10 @@ public interface QueueSubscriptions {
             TopicForm form,
             BridgeMessage message,
             int attempt,
-            Consumer<Boolean> answer) {}
+            Consumer<Boolean> onResponse) {}
 
     /** The outcome of an offer. */
-    enum Answer {
+    enum OfferResult {
         SENT,
         /** The client's Receive Maximum is reached across its subscriptions, or its socket is not writable. */
         NO_ROOM,

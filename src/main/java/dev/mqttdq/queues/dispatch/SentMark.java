@@ -35,8 +35,8 @@ public final class SentMark {
     /** The highest offset reached under version 1. */
     private final long legacyEnd;
 
-    private final long[] found = new long[PRIORITIES];
-    private final long foundMillis;
+    private final long[] previousRun = new long[PRIORITIES];
+    private final long previousRunMillis;
     private final long[] reached;
     private @Nullable ToIntFunction<BridgeMessage> priority;
 
@@ -48,10 +48,10 @@ public final class SentMark {
         boolean current = stored.limit() == BYTES && stored.getLong() == MAGIC;
         long storedLegacyEnd = current ? stored.getLong() : 0;
         ByteBuffer content = stored.remaining() == VERSION_1_BYTES ? stored : ByteBuffer.allocate(VERSION_1_BYTES);
-        foundMillis = content.getLong();
-        content.asLongBuffer().get(found);
-        reached = found.clone();
-        legacyEnd = current ? storedLegacyEnd : Arrays.stream(found).max().orElse(0);
+        previousRunMillis = content.getLong();
+        content.asLongBuffer().get(previousRun);
+        reached = previousRun.clone();
+        legacyEnd = current ? storedLegacyEnd : Arrays.stream(previousRun).max().orElse(0);
     }
 
     private byte[] read() {
@@ -73,7 +73,7 @@ public final class SentMark {
                 : offset + "-" + Long.toString(message.arrivedAtMillis(), Character.MAX_RADIX);
     }
 
-    public void prefer(@Nullable ToIntFunction<BridgeMessage> other) {
+    public void setPriority(@Nullable ToIntFunction<BridgeMessage> other) {
         if (!Objects.equals(other, priority)) {
             priority = other;
             Arrays.fill(reached, Arrays.stream(reached).max().orElse(0));
@@ -87,8 +87,8 @@ public final class SentMark {
     /** Whether an earlier run may have delivered this unsettled message. */
     boolean mayHaveDelivered(StoredMessage stored) {
         BridgeMessage message = stored.message();
-        return stored.offset() < found[priority(message)]
-                && message.heldUntilMillis() <= Math.max(message.arrivedAtMillis(), foundMillis);
+        return stored.offset() < previousRun[priority(message)]
+                && message.heldUntilMillis() <= Math.max(message.arrivedAtMillis(), previousRunMillis);
     }
 
     /** Advances the mark before a batch is dispatched. */

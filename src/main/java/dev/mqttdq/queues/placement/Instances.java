@@ -73,14 +73,14 @@ public interface Instances {
     /** Whether another instance has queues. */
     boolean haveQueues();
 
-    /** Registers a non-blocking listener for changes of these answers. */
+    /** Registers a non-blocking listener for changes of the owners and their endpoints. */
     void whenChanged(Runnable task);
 
-    /** What the owner says about a queue. */
+    /** Whether a queue exists at its owner. */
     enum Existence {
         PRESENT,
         MISSING,
-        /** The owner did not answer. */
+        /** The owner did not respond. */
         UNKNOWN
     }
 
@@ -90,7 +90,7 @@ public interface Instances {
     }
 
     /** Asks the owner to create a queue if it is missing. Yields whether it exists and is subscribed. */
-    CompletableFuture<Boolean> make(MessageQueueSettings settings);
+    CompletableFuture<Boolean> createIfMissing(MessageQueueSettings settings);
 
     /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
     CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages);
@@ -110,13 +110,13 @@ public interface Instances {
     CompletableFuture<List<Boolean>> putDeadLetters(String queue, Destination destination, List<DeadLetter> letters);
 
     /** Sends a request to the queue's owner; fails with a readable cause if it does not respond. */
-    CompletableFuture<Answer> ask(String queue, Request request);
+    CompletableFuture<Response> send(String queue, Request request);
 
     /** Sends a request to all peers, and returns the responses by address. */
-    Map<String, CompletableFuture<Answer>> askOthers(Request request);
+    Map<String, CompletableFuture<Response>> sendToPeers(Request request);
 
     /** Sends a request to the former owners that may still hold messages of a queue. */
-    List<CompletableFuture<Answer>> askFormer(String queue, Request request);
+    List<CompletableFuture<Response>> sendToFormerOwners(String queue, Request request);
 
     /**
      * A request to the REST API.
@@ -129,5 +129,5 @@ public interface Instances {
     record Request(
             String method, String path, @Nullable String contentType, byte[] body, String user, List<String> roles) {}
 
-    record Answer(int status, String contentType, byte[] body) {}
+    record Response(int status, String contentType, byte[] body) {}
 }

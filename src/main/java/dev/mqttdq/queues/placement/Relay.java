@@ -18,9 +18,9 @@ import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
@@ -49,8 +49,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private final EventLoop loop;
     private final SupervisedConnection supervisor;
     private final ReceiveBudget held = new ReceiveBudget(() -> HELD_BYTES);
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
-    private final CompletableFuture<Void> quiet = new CompletableFuture<>();
+    private final Deque<Buffered> buffered = new ArrayDeque<>();
+    private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private int inflight;
     private boolean ending;
     private boolean unsubscribed;
@@ -59,14 +59,14 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     /** A consumer's subscription and limits. */
     public record RelayedConsumer(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
 
-    private record Waiting(SubscribingConnection from, int packetId, BridgeMessage message) {}
+    private record Buffered(SubscribingConnection from, int packetId, BridgeMessage message) {}
 
     /** Connects with a user name that is unique at the peer. All connections to one peer share a connection log. */
     public Relay(
             PeerListenerEndpoint endpoint,
             String username,
             RelayedConsumer relayedConsumer,
-            ConnectionLog changes,
+            ConnectionLog connectionLog,
             Network network,
             LongSupplier nanoTime) {
         topic = relayedConsumer.topic();
@@ -80,7 +80,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         ConnectionSettings settings = ConnectionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
                 .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
         supervisor = SupervisedConnection.subscribing(
-                changes,
+                connectionLog,
                 loop,
                 ioThread,
                 () -> settings,
@@ -96,7 +96,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     public void end() {
         loop.execute(() -> {
             supervisor.stop();
-            waiting.clear();
+            buffered.clear();
         });
         loop.close();
     }
@@ -111,7 +111,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 end();
             } else {
                 // After a failure, the close redelivers the messages all the same.
-                current.unsubscribe(List.of(topic.topic()), failure -> quiet.thenRun(this::end));
+                current.unsubscribe(List.of(topic.topic()), failure -> drained.thenRun(this::end));
             }
         });
     }
@@ -123,7 +123,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             ending = true;
             deliverPending();
         });
-        return quiet;
+        return drained;
     }
 
     @Override
@@ -149,7 +149,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     @Override
     public void disconnected(RemoteException reason) {
-        waiting.clear();
+        buffered.clear();
         held.release(held.held());
         current = null;
         if (unsubscribed) {
@@ -164,42 +164,42 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         publishes.stream()
                 .filter(publish -> publish.skipped() != null)
                 .forEach(publish -> connection.refuse(publish.packetId()));
-        List<Waiting> arrived = publishes.stream()
+        List<Buffered> arrived = publishes.stream()
                 .filter(publish -> publish.skipped() == null)
-                .map(publish -> new Waiting(connection, publish.packetId(), publish.message(now)))
+                .map(publish -> new Buffered(connection, publish.packetId(), publish.message(now)))
                 .toList();
         held.take(arrived.stream().mapToLong(one -> one.message().weight()).sum());
         loop.execute(() -> {
-            waiting.addAll(arrived);
+            buffered.addAll(arrived);
             deliverPending();
         });
     }
 
     private void deliverPending() {
         if (ending) {
-            waiting.forEach(dropped -> held.release(dropped.message().weight()));
-            waiting.clear();
+            buffered.forEach(dropped -> held.release(dropped.message().weight()));
+            buffered.clear();
             if (inflight == 0) {
-                quiet.complete(null);
+                drained.complete(null);
             }
         }
-        while (!waiting.isEmpty()) {
-            Waiting next = waiting.element();
-            Answer answer = consumer.offer(delivery(next), () -> loop.execute(this::deliverPending));
-            if (answer == Answer.NO_ROOM) {
+        while (!buffered.isEmpty()) {
+            Buffered next = buffered.element();
+            OfferResult result = consumer.offer(delivery(next), () -> loop.execute(this::deliverPending));
+            if (result == OfferResult.NO_ROOM) {
                 return;
             }
-            if (answer != Answer.SENT) {
+            if (result != OfferResult.SENT) {
                 next.from().refuse(next.packetId());
             } else {
                 inflight++;
             }
-            waiting.remove();
+            buffered.remove();
             held.release(next.message().weight());
         }
     }
 
-    private Delivery delivery(Waiting next) {
+    private Delivery delivery(Buffered next) {
         SubscribingConnection from = next.from();
         int packetId = next.packetId();
         return new Delivery(packetId, null, TopicForm.ORIGINAL, next.message(), 1, consumed -> {

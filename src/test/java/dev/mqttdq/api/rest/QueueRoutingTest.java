@@ -6,7 +6,7 @@ import dev.mqttdq.api.FakeQueues;
 import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.queues.QueueView;
-import dev.mqttdq.queues.placement.Instances.Answer;
+import dev.mqttdq.queues.placement.Instances.Response;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class QueueRoutingTest {
     }
 
     private static ObjectNode page(
-            List<QueueView> own, @Nullable String cursor, Map<String, CompletableFuture<Answer>> others) {
+            List<QueueView> own, @Nullable String cursor, Map<String, CompletableFuture<Response>> others) {
         return JsonMapper.shared()
                 .valueToTree(QueueRouting.list(
                         Paging.asked("2", 2, cursor),
@@ -39,8 +39,8 @@ class QueueRoutingTest {
                         others));
     }
 
-    private static Answer answer(int status, Object body) {
-        return new Answer(status, PluginApi.JSON, body.toString().getBytes(StandardCharsets.UTF_8));
+    private static Response answer(int status, Object body) {
+        return new Response(status, PluginApi.JSON, body.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     @Test
@@ -51,7 +51,7 @@ class QueueRoutingTest {
         String cursor = null;
         JsonNode meta;
         do {
-            Answer other = answer(200, page(there, cursor, Map.of()));
+            Response other = answer(200, page(there, cursor, Map.of()));
             ObjectNode page = page(here, cursor, Map.of("other:8080", CompletableFuture.completedFuture(other)));
             JsonNode read = JsonMapper.shared().readTree(page.toString());
             read.path("data").forEach(queue -> names.add(queue.path("name").asString()));

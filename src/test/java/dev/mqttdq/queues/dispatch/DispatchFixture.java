@@ -9,8 +9,8 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.ScriptedLoop;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions.Answer;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.MemoryQueue;
@@ -150,18 +150,18 @@ public final class DispatchFixture {
         }
 
         @Override
-        public Answer offer(Delivery delivery, Runnable onCapacity) {
+        public OfferResult offer(Delivery delivery, Runnable onCapacity) {
             if (tooLarge.test(delivery.offset())) {
                 refused++;
-                return Answer.TOO_LARGE;
+                return OfferResult.TOO_LARGE;
             }
             if (capacity == 0) {
                 this.onCapacity = onCapacity;
-                return Answer.NO_ROOM;
+                return OfferResult.NO_ROOM;
             }
             capacity--;
             received.add(delivery);
-            return Answer.SENT;
+            return OfferResult.SENT;
         }
 
         /** Offsets received, in order. */
@@ -184,20 +184,20 @@ public final class DispatchFixture {
                     .filter(delivery -> delivery.offset() == offset)
                     .reduce((earlier, later) -> later)
                     .orElseThrow()
-                    .answer()
+                    .onResponse()
                     .accept(consumed);
             loop.run();
         }
 
         void acknowledgeAll() {
-            List.copyOf(received).forEach(delivery -> delivery.answer().accept(true));
+            List.copyOf(received).forEach(delivery -> delivery.onResponse().accept(true));
             loop.run();
         }
 
         /** Acknowledges the first that it has not answered here before, if there is one. */
         void acknowledgeNext() {
             if (answered < received.size()) {
-                received.get(answered++).answer().accept(true);
+                received.get(answered++).onResponse().accept(true);
                 loop.run();
             }
         }
