@@ -15,7 +15,11 @@ async function addRemote() {
   await page.goto(`${address}/ui/#/config`);
   await page.getByRole('button', {name: 'Add a remote'}).click();
   await page.getByRole('dialog').getByRole('textbox').fill('cloud');
+  // The editor previews each change, and the service refuses a remote that has no server yet.
+  const refusal = page.waitForEvent('console', message => message.text().includes('status of 400'));
   await page.keyboard.press('Enter');
+  await refusal;
+  assert.equal(troubles.splice(0).length, 1);
   await page.locator('[id="remotes.cloud.server"]').fill('127.0.0.1:1');
   await page.getByRole('button', {name: 'Review …'}).click();
   await page.getByRole('dialog').getByRole('button', {name: 'Save'}).click();
