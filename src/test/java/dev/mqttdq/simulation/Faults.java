@@ -83,7 +83,7 @@ final class Faults {
         Host host = scenario.isBatched() ? world.pick(hosts.all()) : hosts.of(route);
         ModelDevice device = port == Scenario.LOCAL_PORT ? world.devices.get(route) : null;
         Link link = device == null ? host.link(port) : device.link;
-        Duration duration = Duration.ofMillis(random.nextInt(world.pick(List.of(2_000, 20_000, 150_000))));
+        Duration duration = chooseDuration(fault);
         world.trace.fault("%s (where it applies: %s, %s, %s, %d ms)"
                 .formatted(fault, host.name, broker.name, changed, duration.toMillis()));
         world.ledger.faults.begins(fault, host.name, duration);
@@ -188,6 +188,12 @@ final class Faults {
                 });
             }
         }
+    }
+
+    private Duration chooseDuration(Fault fault) {
+        int millis = random.nextInt(world.pick(List.of(2_000, 20_000, 150_000)));
+        // Only a pause of over 100 s shows whether a bridge returns all its messages to the disk.
+        return Duration.ofMillis(fault == Fault.PAUSE && millis > 10_000 ? Math.max(millis, 110_000) : millis);
     }
 
     /** The write may outlast the time that a stopping flow waits for it. Further messages follow meanwhile. */

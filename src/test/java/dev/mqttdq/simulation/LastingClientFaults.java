@@ -316,15 +316,26 @@ final class LastingClientFaults {
         @Override
         public boolean isProcessing(Message message) {
             // The group is the topic, and waits for its message in flight.
-            boolean grouped = world.scenario.configuration(Scenario.MAIN_HOST).queues().declared().values().stream()
-                    .anyMatch(MessageQueueSettings::hasGroups);
             return received.contains(message)
-                    || grouped && received.stream().anyMatch(held -> held.topic.equals(message.topic));
+                    || isGrouped() && received.stream().anyMatch(held -> held.topic.equals(message.topic));
+        }
+
+        private boolean isGrouped() {
+            return world.scenario.configuration(Scenario.MAIN_HOST).queues().declared().values().stream()
+                    .anyMatch(MessageQueueSettings::hasGroups);
+        }
+
+        /** The stuck group can fill a tiny index. All groups then wait, which the status must still show. */
+        private boolean waitsForIndex(Message message) {
+            return message.route.equals(Scenario.QUEUE)
+                    && !received.isEmpty()
+                    && world.sizes.hasTinyIndex()
+                    && isGrouped();
         }
 
         @Override
         public Duration holds(Message message) {
-            return isProcessing(message) ? BLOCKED : Duration.ZERO;
+            return isProcessing(message) || waitsForIndex(message) ? BLOCKED : Duration.ZERO;
         }
 
         @Override
