@@ -7,10 +7,13 @@ import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.version.BuildInfo;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -71,7 +74,11 @@ public final class CommandLine {
             "drain",
             "migrate");
 
+    private static final int FILE_TYPE_MASK = 0xf000;
+    private static final int FILE_TYPE_PIPE = 0x1000;
+
     private final Terminal terminal;
+    private final boolean writesToProcessOutput;
 
     @Option(
             names = {"-h", "--help"},
@@ -81,6 +88,7 @@ public final class CommandLine {
     boolean help;
 
     public CommandLine(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {
+        writesToProcessOutput = out.equals(System.out);
         // UTF-8 in every locale, because the output is redirected into configuration files.
         terminal = new Terminal(
                 in,
@@ -125,11 +133,22 @@ public final class CommandLine {
             }
         }
         int exitCode = execute(arguments);
-        if (terminal.out().checkError()) {
+        if (terminal.out().checkError() && !writesToPipe()) {
             terminal.err().println("Cannot write to standard output; the output is incomplete.");
             return ExitCode.INVALID;
         }
         return exitCode;
+    }
+
+    /** A write to a pipe fails only if its reader needs no more, as in {@code status | head -1}. */
+    private boolean writesToPipe() {
+        try {
+            return writesToProcessOutput
+                    && Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") instanceof Integer mode
+                    && (mode & FILE_TYPE_MASK) == FILE_TYPE_PIPE;
+        } catch (IOException | UnsupportedOperationException unknownType) {
+            return false;
+        }
     }
 
     private int execute(String... arguments) {

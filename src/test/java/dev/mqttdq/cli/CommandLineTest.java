@@ -3,6 +3,7 @@ package dev.mqttdq.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
@@ -10,6 +11,7 @@ import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -17,7 +19,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -377,6 +382,28 @@ class CommandLineTest {
         assertThat(commands.run("import", file("connection a\naddress h\ntopic a/#")))
                 .isEqualTo(ExitCode.INVALID);
         assertThat(text(err)).contains("Cannot write to standard output");
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    @EnabledOnOs(OS.LINUX)
+    void aClosedPipeIsNoFailureButAFullDiskIs() throws Exception {
+        ProcessBuilder help = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                MqttDqApplication.class.getName(),
+                "--help");
+
+        Process piped = help.start();
+        piped.getInputStream().close();
+        assertThat(piped.errorReader().lines()).noneMatch(line -> line.contains("Cannot write"));
+        assertThat(piped.waitFor()).isZero();
+
+        Process full = help.redirectOutput(new File("/dev/full")).start();
+        assertThat(full.errorReader().lines()).anyMatch(line -> line.contains("Cannot write"));
+        assertThat(full.waitFor()).isEqualTo(ExitCode.INVALID);
     }
 
     @Test
