@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -366,10 +367,14 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         }
     }
 
-    /** A packet that was written a moment ago may only be waiting for its flush. */
+    /**
+     * Whether the socket has refused bytes. The channel's writability would also count a packet that a queue's thread
+     * has only just passed to this one.
+     */
     private boolean hasUnsentBytes() {
         consolidation.flush();
-        return channel.bytesBeforeUnwritable() < context.limits().unsentBytes();
+        ChannelOutboundBuffer flushed = channel.unsafe().outboundBuffer();
+        return flushed != null && !flushed.isEmpty();
     }
 
     @Override
