@@ -137,9 +137,17 @@ const states = {
 
     await page.keyboard.press('/');
     await page.keyboard.type('alarms/0/picture');
+    // The focus must move together with the page, or a key that is pressed in between goes astray.
+    const opened = await page.evaluateHandle(() => ({
+      focused: new Promise(resolve => new MutationObserver(() => {
+        if (document.querySelector('#main h1')?.textContent === 'to-cloud') {
+          resolve(document.activeElement.textContent);
+        }
+      }).observe(document.body, {childList: true, subtree: true})),
+    }));
     await press(page.locator('.way a', {hasText: 'to-cloud'}));
     await heading('to-cloud').waitFor();
-    assert.equal(await page.evaluate(() => document.activeElement.textContent), 'to-cloud');
+    assert.equal(await opened.evaluate(({focused}) => focused), 'to-cloud');
     await press(page.locator('.messages li summary').first());
     await page.locator('.messages pre', {hasText: '{"value": 0}'}).waitFor();
     assert.match(await page.locator('.messages li summary').first().innerText(), /\d\d:\d\d:\d\d.*\{"value": 0} <img src=x>/s);

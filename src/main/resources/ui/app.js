@@ -1,4 +1,4 @@
-import {html, render, useCallback, useEffect, useRef, useState} from './vendor/preact-htm.js';
+import {html, render, useCallback, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import {allowedConsumer} from './access.js';
 import {useActiveConfiguration} from './active.js';
 import * as api from './api.js';
@@ -46,7 +46,8 @@ function useRoute() {
 /** Who opens something with the keyboard goes on there; who comes back, where it was opened. */
 function useFocus(page, name) {
   const before = useRef(null);
-  useEffect(() => {
+  // Other effects run after the next paint, and would take the focus from where the user has moved it since.
+  useLayoutEffect(() => {
     const opened = before.current;
     before.current = location.hash;
     if (opened === null || page === 'config') {

@@ -1,4 +1,4 @@
-import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
+import {html, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import {LOCAL, MASK, defaultOf, valueOf, withValue} from './draft.js';
 import {arrange} from './groups.js';
 
@@ -106,7 +106,7 @@ function Switch({described, value, change, fallback}) {
 function SecretInput({described, value, change, keepable}) {
   const [replacing, setReplacing] = useState(false);
   const input = useRef(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (replacing) {
       input.current.focus();
     }

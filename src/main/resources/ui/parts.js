@@ -1,4 +1,4 @@
-import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
+import {html, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import {percent} from './format.js';
 
 export function Logo() {
@@ -71,7 +71,7 @@ export function Fill({part, all, label}) {
 /** Asks before it acts. Enter and Escape do what one expects. */
 export function Confirm({open, title, children, action, danger, onConfirm, onClose}) {
   const dialog = useRef(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (open && !dialog.current.open) {
       dialog.current.showModal();
     } else if (!open && dialog.current.open) {
@@ -94,7 +94,7 @@ export function Confirm({open, title, children, action, danger, onConfirm, onClo
 /** Asks for a name that is not taken. @param signs that it may have beside letters, digits, - and _ */
 export function NameDialog({open, title, action, start = '', taken, signs = '', onName, onClose, children}) {
   const [name, setName] = useState(start);
-  useEffect(() => setName(start), [open]);
+  useLayoutEffect(() => setName(start), [open]);
   const read = event => {
     const input = event.target;
     setName(input.value);

@@ -1,4 +1,4 @@
-import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
+import {html, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {adoptV2Defaults} from './configuration.js';
 
@@ -42,7 +42,7 @@ export function QueueForm({queue, onClose, onSaved}) {
   const [problem, setProblem] = useState(null);
   const [saving, setSaving] = useState(false);
   const [confirmed, setConfirmed] = useState(null);
-  useEffect(() => dialog.current.showModal(), []);
+  useLayoutEffect(() => dialog.current.showModal(), []);
   const save = async event => {
     event.preventDefault();
     setSaving(true);
