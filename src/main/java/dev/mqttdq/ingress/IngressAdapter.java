@@ -192,7 +192,7 @@ public final class IngressAdapter extends SourceAdapter {
             }
             if (isRunning()) {
                 session().check();
-                moveWatch.check(sessions.state());
+                moveWatch.check(sessions.state(), session().connection());
                 scheduleCheck();
             }
         });

@@ -4,11 +4,13 @@ import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.Intake;
 import dev.mqttdq.ingress.session.SessionContext;
 import dev.mqttdq.message.TopicMove;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports a {@link TopicMove} that cannot finish, and finishes one when the session has caught up. MQTT does not mark
- * the end of a backlog, so that takes a silence or, with steady traffic, a long time of reading. Belongs to the
+ * the end of a backlog, so that takes a broker that responds but sends nothing or, with steady traffic, a long time of reading. Belongs to the
  * session's loop.
  */
 final class MoveWatch {
@@ -30,6 +32,8 @@ final class MoveWatch {
     private int waitingSeconds;
     private int unsubscribedSeconds;
     private int quietSeconds;
+    private long responsesBeforePing;
+    private int quietSecondsAfterResponse;
     private int readingSeconds;
     private int slowReadingSeconds;
 
@@ -40,7 +44,7 @@ final class MoveWatch {
     }
 
     /** Call it once a second. */
-    void check(IngressState session) {
+    void check(IngressState session, @Nullable SubscribingConnection connection) {
         TopicMove move = context.move();
         if (move.isFinished()) {
             return;
@@ -50,28 +54,42 @@ final class MoveWatch {
         List<String> awaited = move.awaited();
         waitingSeconds = awaited.isEmpty() || !session.connected() ? 0 : waitingSeconds + 1;
         context.monitor().moveAwaits(waitingSeconds >= WARN_AFTER_SECONDS ? awaited : List.of());
-        if (!session.subscribed() || context.budget().isShut()) {
+        if (connection == null || !session.subscribed() || context.budget().isShut()) {
             quietSeconds = 0;
             expectsShortBacklog &= ++unsubscribedSeconds < QUIET_SECONDS;
         } else if (!awaited.isEmpty()) {
             quietSeconds = 0;
             readingSeconds = 0;
             slowReadingSeconds = 0;
-        } else if (hasCaughtUp(arrived)) {
+        } else if (hasCaughtUp(arrived, connection)) {
             move.finish();
         }
     }
 
-    private boolean hasCaughtUp(long arrived) {
-        boolean quiet = arrived == 0 && intake.isIdle();
-        quietSeconds = quiet ? quietSeconds + 1 : 0;
-        // A session that waits for the disk makes no progress.
-        if (quiet || arrived > 0) {
-            readingSeconds++;
-            slowReadingSeconds = arrived < BACKLOG_RATE ? slowReadingSeconds + 1 : 0;
+    private boolean hasCaughtUp(long arrived, SubscribingConnection connection) {
+        if (arrived == 0 && intake.isIdle()) {
+            return isSessionEmpty(connection);
         }
-        return quietSeconds >= QUIET_SECONDS
-                || readingSeconds >= READING_SECONDS
+        // Short gaps belong to steady traffic. Waiting for the disk or a stalled broker is no progress.
+        if (arrived > 0) {
+            int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
+            readingSeconds += seconds;
+            slowReadingSeconds = arrived < BACKLOG_RATE ? slowReadingSeconds + seconds : 0;
+        }
+        quietSeconds = 0;
+        return readingSeconds >= READING_SECONDS
                 || (expectsShortBacklog && slowReadingSeconds >= READING_SECONDS_AFTER_RELOAD);
+    }
+
+    /** Silence alone could be a hung broker or a stalled link, so it must continue after the response to a ping. */
+    private boolean isSessionEmpty(SubscribingConnection connection) {
+        quietSeconds++;
+        if (quietSeconds == QUIET_SECONDS) {
+            responsesBeforePing = connection.pingResponses();
+            connection.ping();
+        }
+        boolean responded = quietSeconds > QUIET_SECONDS && connection.pingResponses() > responsesBeforePing;
+        quietSecondsAfterResponse = responded ? quietSecondsAfterResponse + 1 : 0;
+        return quietSecondsAfterResponse >= QUIET_SECONDS;
     }
 }

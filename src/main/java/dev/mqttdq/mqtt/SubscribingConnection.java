@@ -37,8 +37,11 @@ public interface SubscribingConnection extends MqttConnection {
     /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
     boolean isReceiving();
 
-    /** Whether the broker has sent a PINGRESP on this connection. */
-    boolean hasAnsweredPing();
+    /** Sends a PINGREQ, in addition to those of the keep-alive. */
+    void ping();
+
+    /** The number of PINGRESPs on this connection. */
+    long pingResponses();
 
     /**
      * Whether an unanswered attempt by another user of this shared connection may have replaced the session with an

@@ -188,8 +188,13 @@ class AckSequenceTest {
         }
 
         @Override
-        public boolean hasAnsweredPing() {
-            return false;
+        public void ping() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public long pingResponses() {
+            return 0;
         }
 
         @Override

@@ -36,6 +36,9 @@ final class ScriptedBroker implements BrokerPolicy, Link.Server {
     /** The connection is closed on a larger message. */
     int maxPayloadBytes = Integer.MAX_VALUE;
 
+    /** Like mosquitto 2.0.11, it ignores the client's Receive Maximum. */
+    int maxInflight = Integer.MAX_VALUE;
+
     boolean supportsV5 = true;
     private final List<Publication> history = new ArrayList<>();
 
@@ -49,10 +52,9 @@ final class ScriptedBroker implements BrokerPolicy, Link.Server {
         return connection.v5 && !supportsV5 ? Verdict.reject(UNACCEPTABLE_PROTOCOL_VERSION) : Verdict.ACCEPT;
     }
 
-    /** Like mosquitto 2.0.11, it ignores the client's Receive Maximum. */
     @Override
     public int window(int requested) {
-        return Integer.MAX_VALUE;
+        return maxInflight;
     }
 
     @Override

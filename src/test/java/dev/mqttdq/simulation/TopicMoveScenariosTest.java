@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Splits and merges bridges while devices publish. */
 class TopicMoveScenariosTest {
@@ -94,6 +95,34 @@ class TopicMoveScenariosTest {
         site.stop();
         site.local.publish("a/west/late", "once");
         site.start(EXCLUDED);
+
+        assertThat(site.cloud.values("a/west/late")).containsExactly("once");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, 20, 45, 900})
+    void aStalledBrokerDoesNotEndTheMoveOfAnExclusion(int stallSeconds) {
+        site.local.maxInflight = 1;
+        site.start(WHOLE);
+        site.stop();
+        IntStream.range(0, 200).forEach(i -> publish());
+        site.begin(EXCLUDED);
+        site.runUntil(() -> !site.cloud.values("a/west/#").isEmpty());
+
+        site.loopback.stall(ofSeconds(stallSeconds));
+
+        assertAllDeliveredAndNoMoreDuplicates();
+    }
+
+    @Test
+    void anExclusionAppliesSoonIfTheBrokerRespondsAndSendsNothing() {
+        site.start(WHOLE);
+        site.stop();
+        site.begin(EXCLUDED);
+        site.run(ofSeconds(15));
+
+        site.local.publish("a/west/late", "once");
+        site.run();
 
         assertThat(site.cloud.values("a/west/late")).containsExactly("once");
     }

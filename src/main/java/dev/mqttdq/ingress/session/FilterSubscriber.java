@@ -278,7 +278,7 @@ final class FilterSubscriber {
      */
     private void awaitSubacks(Round round, BooleanSupplier complete) {
         boolean mayBeLoading =
-                round.connack().sessionPresent() && !round.connection().hasAnsweredPing();
+                round.connack().sessionPresent() && round.connection().pingResponses() == 0;
         round.schedule(SUBACK_TIMEOUT, () -> {
             if (complete.getAsBoolean()) {
                 checks.resumeEnded();

@@ -265,8 +265,13 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
-    public boolean hasAnsweredPing() {
-        return pipeline().outbound.confirmer.hasAnsweredPing();
+    public void ping() {
+        execute(() -> pipeline().outbound.ping());
+    }
+
+    @Override
+    public long pingResponses() {
+        return pipeline().outbound.confirmer.pingResponses();
     }
 
     @Override

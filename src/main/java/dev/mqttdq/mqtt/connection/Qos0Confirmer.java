@@ -4,6 +4,7 @@ import dev.mqttdq.mqtt.ConnectionObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ final class Qos0Confirmer {
     private boolean overdue;
     private boolean responded;
     private boolean ignoresPings;
-    private volatile boolean answeredPing;
+    private final AtomicLong pingResponses = new AtomicLong();
 
     /** Returns whether to ping ahead of any message, because earlier connections got no confirmation. */
     boolean start(ConnectionObserver observer) {
@@ -64,8 +65,8 @@ final class Qos0Confirmer {
     }
 
     /** Thread-safe. */
-    boolean hasAnsweredPing() {
-        return answeredPing;
+    long pingResponses() {
+        return pingResponses.get();
     }
 
     boolean canRequest() {
@@ -92,7 +93,7 @@ final class Qos0Confirmer {
 
     /** Returns the position that the response confirms; 0 for none. */
     long pingAnswered() {
-        answeredPing = true;
+        pingResponses.incrementAndGet();
         responded();
         ignoresPings = false;
         Long position = pings.poll();

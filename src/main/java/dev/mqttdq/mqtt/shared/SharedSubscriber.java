@@ -149,9 +149,14 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
     }
 
     @Override
-    public boolean hasAnsweredPing() {
+    public void ping() {
+        whileConnected(current -> current.connection.ping());
+    }
+
+    @Override
+    public long pingResponses() {
         Attachment current = attachment;
-        return current != null && current.connection.hasAnsweredPing();
+        return current == null ? 0 : current.connection.pingResponses();
     }
 
     @Override
