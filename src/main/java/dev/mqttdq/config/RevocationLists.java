@@ -12,6 +12,7 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
  */
 public final class RevocationLists {
 
-    public static final RevocationLists NONE = new RevocationLists(List.of(), List.of(), 0);
+    public static final RevocationLists NONE = new RevocationLists(List.of(), List.of(), new byte[0]);
 
     private static final String BEGIN = "-----BEGIN X509 CRL-----";
 
@@ -41,14 +42,16 @@ public final class RevocationLists {
 
     private final List<X509CRL> lists;
     private final List<X509CRL> unverified;
-    private final long fileBytes;
+    private final List<X509Certificate> authorities;
+    private final byte[] source;
 
     /** A client need not send an intermediate CA that the listener trusts, so its chain may not show these. */
     private final List<X509Certificate> revokedAuthorities = new ArrayList<>();
 
-    private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities, long fileBytes) {
+    private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities, byte[] source) {
         this.lists = lists;
-        this.fileBytes = fileBytes;
+        this.authorities = List.copyOf(authorities);
+        this.source = source;
         unverified = lists.stream()
                 .filter(list -> authorities.stream().noneMatch(authority -> isSigned(list, authority)))
                 .toList();
@@ -58,16 +61,33 @@ public final class RevocationLists {
         } while (remaining.removeAll(revokedAuthorities));
     }
 
-    /** Refuses a file that could exhaust the heap if it were parsed while these lists are in use. */
-    public void requireHeapFor(byte[] content, MemoryBudget memory) throws IOException {
-        long requiredHeap = (fileBytes + content.length) * HEAP_PER_BYTE;
-        if (fileBytes > 0) {
-            requiredHeap = Math.max(requiredHeap, (long) content.length * HEAP_PER_RENEWED_BYTE);
+    /**
+     * Returns the lists that replace these, or this instance if nothing has changed. An unchanged file is not parsed
+     * again, so that a large one does not prevent other changes.
+     *
+     * @throws IOException if parsing could exhaust the heap while these lists are in use
+     */
+    public RevocationLists replacedBy(byte[] content, List<X509Certificate> trusted, MemoryBudget memory)
+            throws IOException, GeneralSecurityException {
+        if (lists.isEmpty() || !Arrays.equals(content, source)) {
+            requireHeapFor(content.length, memory.heapBytes());
+            return parse(content, trusted);
         }
-        if (requiredHeap > memory.heapBytes()) {
+        return trusted.equals(authorities) ? this : new RevocationLists(lists, trusted, source);
+    }
+
+    private void requireHeapFor(long fileBytes, long heapBytes) throws IOException {
+        long atStart = fileBytes * HEAP_PER_BYTE;
+        if (atStart > heapBytes) {
             throw new IOException(
                     "it needs a heap of more than %d MB (now %d MB); raise -Xmx, or omit expired certificates"
-                            .formatted(requiredHeap >> 20, memory.heapBytes() >> 20));
+                            .formatted(atStart >> 20, heapBytes >> 20));
+        }
+        long whileRunning = Math.max((source.length + fileBytes) * HEAP_PER_BYTE, fileBytes * HEAP_PER_RENEWED_BYTE);
+        if (!lists.isEmpty() && whileRunning > heapBytes) {
+            throw new IOException(
+                    "its renewal needs a heap of more than %d MB (now %d MB); restart the service to load it"
+                            .formatted(whileRunning >> 20, heapBytes >> 20));
         }
     }
 
@@ -104,7 +124,7 @@ public final class RevocationLists {
         if (lists.isEmpty()) {
             throw new CRLException("it contains no revocation list; create one with 'openssl ca -gencrl'");
         }
-        return new RevocationLists(List.copyOf(lists), authorities, content.length);
+        return new RevocationLists(List.copyOf(lists), authorities, content);
     }
 
     /** Whether a PEM text contains a list. */

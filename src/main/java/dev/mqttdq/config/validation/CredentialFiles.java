@@ -115,9 +115,7 @@ public final class CredentialFiles {
 
     private static RevocationLists revocations(Path file, List<X509Certificate> authorities)
             throws IOException, GeneralSecurityException {
-        byte[] content = RegularFile.read(file);
-        RevocationLists.NONE.requireHeapFor(content, MemoryBudget.OF_PROCESS);
-        return RevocationLists.parse(content, authorities);
+        return RevocationLists.NONE.replacedBy(RegularFile.read(file), authorities, MemoryBudget.OF_PROCESS);
     }
 
     /** @param ignored the warning for a revocation list in the file; null if there is none */

@@ -17,7 +17,6 @@ import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.mqtt.transport.TlsMaterial;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -57,8 +56,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     private final ListenerSsl settings;
     private final SslBundles bundles;
     private volatile Loaded loaded;
-    private volatile RevocationLists revocations = RevocationLists.NONE;
-    private List<Object> revocationInput = List.of();
+    private volatile RevocationLists revocations;
     private volatile List<String> unusable = List.of();
 
     /** The bundle and the texts of the files, to detect a change. */
@@ -85,7 +83,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         this.bundles = bundles;
         NativeCrypto.OF_PROCESS.install();
         loaded = load(read());
-        loadRevocations(inUse);
+        revocations = loadRevocations(inUse);
     }
 
     public ListenerSsl settings() {
@@ -109,33 +107,26 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         }
         // An unusable certificate must not delay a revocation.
         try {
-            if (loadRevocations(revocations)) {
+            RevocationLists renewed = loadRevocations(revocations);
+            if (!renewed.equals(revocations)) {
+                revocations = renewed;
                 log.info("Listener: loaded the changed revocation lists");
             }
         } catch (IOException e) {
             problems.add(KEY + ": " + e.getMessage()
-                    + "; the previous revocations stay in use until the next start, so replace the file");
+                    + "; the previous revocations stay in use until the file is replaced or the service restarts");
         }
         unusable = List.copyOf(problems);
     }
 
-    /** Returns whether they have changed. */
-    private boolean loadRevocations(RevocationLists inUse) throws IOException {
+    private RevocationLists loadRevocations(RevocationLists inUse) throws IOException {
         Path file = settings.crlfile();
         String authorities = loaded.input.authorities;
         if (file == null || authorities == null) {
-            return false;
+            return RevocationLists.NONE;
         }
         try {
-            byte[] content = RegularFile.read(file);
-            List<Object> input = List.of(ByteBuffer.wrap(content), authorities);
-            if (input.equals(revocationInput)) {
-                return false;
-            }
-            inUse.requireHeapFor(content, MemoryBudget.OF_PROCESS);
-            revocations = RevocationLists.parse(content, PemFiles.parse(authorities));
-            revocationInput = input;
-            return true;
+            return inUse.replacedBy(RegularFile.read(file), PemFiles.parse(authorities), MemoryBudget.OF_PROCESS);
         } catch (IOException | GeneralSecurityException e) {
             throw unreadable("crlfile", file, e);
         }

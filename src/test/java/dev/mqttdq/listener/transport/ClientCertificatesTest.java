@@ -117,14 +117,30 @@ class ClientCertificatesTest {
         byte[] small = bytes(root.revoke(HOUR));
         byte[] large = Arrays.copyOf(small, 1 << 20);
 
-        RevocationLists.NONE.requireHeapFor(large, memory);
-        RevocationLists inUse = RevocationLists.parse(large, List.of());
+        RevocationLists inUse = RevocationLists.NONE.replacedBy(large, List.of(), memory);
 
-        inUse.requireHeapFor(small, memory);
-        assertThatThrownBy(() -> inUse.requireHeapFor(large, memory))
-                .hasMessageContaining("needs a heap of more than 64 MB");
-        assertThatThrownBy(() -> RevocationLists.NONE.requireHeapFor(new byte[2 << 20], memory))
-                .hasMessageContaining("needs a heap of more than 40 MB");
+        assertThat(inUse.replacedBy(small, List.of(), memory)).isNotSameAs(inUse);
+        assertThatThrownBy(() -> inUse.replacedBy(Arrays.copyOf(large, large.length + 1), List.of(), memory))
+                .hasMessageContainingAll("needs a heap of more than 64 MB", "restart the service");
+        assertThatThrownBy(() -> RevocationLists.NONE.replacedBy(new byte[2 << 20], List.of(), memory))
+                .hasMessageContainingAll("needs a heap of more than 40 MB", "raise -Xmx");
+    }
+
+    @Test
+    void aLargeListThatIsUnchangedPreventsNoOtherChange() throws Exception {
+        MemoryBudget memory = new MemoryBudget(32 << 20);
+        Path device = root.issue("pump-3").certificate();
+        byte[] large = Arrays.copyOf(bytes(root.revoke(HOUR, device)), 1 << 20);
+        RevocationLists inUse = RevocationLists.NONE.replacedBy(large, List.of(), memory);
+        assertThat(inUse.warnings("crlfile", now)).singleElement().asString().contains("no CA");
+
+        RevocationLists withNewCa = inUse.replacedBy(large.clone(), read(root.certificate()), memory);
+
+        assertThat(withNewCa.warnings("crlfile", now)).isEmpty();
+        assertThat(withNewCa.isRevoked(read(device).get(0))).isTrue();
+        assertThat(inUse.replacedBy(large.clone(), List.of(), memory)).isSameAs(inUse);
+        assertThatThrownBy(() -> RevocationLists.NONE.replacedBy(new byte[0], List.of(), memory))
+                .hasMessageContaining("contains no revocation list");
     }
 
     @Test
