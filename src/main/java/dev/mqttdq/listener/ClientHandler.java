@@ -4,13 +4,13 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
+import dev.mqttdq.listener.transport.WriteTimeout;
 import dev.mqttdq.mqtt.connection.Packets;
 import dev.mqttdq.response.ListenerView;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -53,6 +53,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
 
     private final Channel channel;
     private final ChannelHandlerContext consolidation;
+    private final WriteTimeout writeTimeout;
     private final ClientName name;
     private final @Nullable Secret hash;
     private final boolean mqtt5;
@@ -82,6 +83,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         this.hash = hash;
         this.context = context;
         consolidation = channel.pipeline().context(FlushConsolidationHandler.class);
+        writeTimeout = new WriteTimeout(channel);
         name = session.name();
         since = context.clock().instant();
         willDelay = request.willDelay();
@@ -360,21 +362,11 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
                     context.clients().keepAliveExpired(name.toString());
                     disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
                 }
-            } else if (hasUnsentBytes()) {
+            } else if (writeTimeout.hasExpired(silence)) {
                 // It would hold messages that other consumers could process.
                 violated(Disconnect.QUOTA_EXCEEDED, "write timeout: the client stopped reading");
             }
         }
-    }
-
-    /**
-     * Whether the socket has refused bytes. The channel's writability would also count a packet that a queue's thread
-     * has only just passed to this one.
-     */
-    private boolean hasUnsentBytes() {
-        consolidation.flush();
-        ChannelOutboundBuffer flushed = channel.unsafe().outboundBuffer();
-        return flushed != null && !flushed.isEmpty();
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.listener.transport.RefusedCertificateException;
+import dev.mqttdq.listener.transport.WriteTimeout;
 import dev.mqttdq.login.PasswordAuthenticator.Attempt;
 import dev.mqttdq.login.PasswordAuthenticator.Outcome;
 import io.netty.buffer.Unpooled;
@@ -251,7 +252,10 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         // follows the decoder, so that single bytes do not count as a packet.
         Limits limits = context.limits();
         IdleStateHandler silence = new IdleStateHandler(
-                true, request.keepAlive(limits) * 1500L, limits.stalled().toMillis(), 0, TimeUnit.MILLISECONDS);
+                request.keepAlive(limits) * 1500L,
+                WriteTimeout.checkInterval(limits.stalled()).toMillis(),
+                0,
+                TimeUnit.MILLISECONDS);
         ClientHandler client = new ClientHandler(channel, session, hash, request, framer, context);
         ChannelPipeline pipeline = channel.pipeline();
         pipeline.replace(this, null, silence).addLast(client);
