@@ -65,7 +65,7 @@ class KafkaMigrationIT {
 
             try (UserShell interrupted = new UserShell(directory, Map.of())) {
                 Path output = Files.createFile(directory.resolve("first.txt"));
-                interrupted.startJobs(migrate + " > first.txt &\n");
+                interrupted.startJobs(migrate + " > first.txt 2>&1 &\n");
                 await().atMost(Site.PATIENCE)
                         .untilAsserted(() -> assertThat(output).content().contains("of 2000 messages"));
             }

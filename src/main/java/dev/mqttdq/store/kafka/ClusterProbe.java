@@ -66,10 +66,14 @@ final class ClusterProbe implements YieldPolicy.Cluster {
 
     @Override
     public int groupSize() {
+        return groupSize(TIMEOUT_MS);
+    }
+
+    int groupSize(int timeoutMs) {
         try {
             return await(admin.get()
                             .describeConsumerGroups(
-                                    List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(TIMEOUT_MS))
+                                    List.of(group), new DescribeConsumerGroupsOptions().timeoutMs(timeoutMs))
                             .all())
                     .values()
                     .stream()

@@ -32,6 +32,9 @@ public final class KafkaImport implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL = Duration.ofMillis(200);
 
+    /** A new cluster creates its offsets topic at the first request for a group. */
+    private static final int GROUP_TIMEOUT_MS = 30_000;
+
     private final EngineSettings settings;
     private final byte[] source;
     private final LongSupplier nanoTime;
@@ -54,7 +57,7 @@ public final class KafkaImport implements AutoCloseable {
     public void connect() {
         // An interrupted run stays a member until its session times out.
         await(
-                () -> engine.probe.groupSize() == 0,
+                () -> engine.probe.groupSize(GROUP_TIMEOUT_MS) == 0,
                 settings.takeoverAfter().multipliedBy(2),
                 () -> "instances of deployment '" + settings.deployment() + "' are running; stop them first");
         engine.startImport();
