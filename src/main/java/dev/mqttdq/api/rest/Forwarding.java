@@ -57,21 +57,22 @@ final class Forwarding {
         return new Request("GET", path, null, caller.body(), caller.user(), caller.roles());
     }
 
-    static void copy(Response answer, HttpServletResponse response) throws IOException {
-        response.setStatus(answer.status());
-        response.setContentType(answer.contentType());
-        if (answer.status() == HttpStatus.SERVICE_UNAVAILABLE.value()) {
+    static void copy(Response peerResponse, HttpServletResponse response) throws IOException {
+        response.setStatus(peerResponse.status());
+        response.setContentType(peerResponse.contentType());
+        if (peerResponse.status() == HttpStatus.SERVICE_UNAVAILABLE.value()) {
             response.setHeader(HttpHeaders.RETRY_AFTER, PluginApi.RETRY_AFTER_SECONDS);
         }
-        response.getOutputStream().write(answer.body());
+        response.getOutputStream().write(peerResponse.body());
     }
 
     /** An error response becomes an exception. */
-    static JsonNode json(Response answer) {
-        JsonNode body = JsonMapper.shared().readTree(answer.body());
-        if (answer.status() != HttpStatus.OK.value()) {
+    static JsonNode json(Response peerResponse) {
+        JsonNode body = JsonMapper.shared().readTree(peerResponse.body());
+        if (peerResponse.status() != HttpStatus.OK.value()) {
             throw new ResponseStatusException(
-                    HttpStatus.valueOf(answer.status()), body.path("message").asString(""));
+                    HttpStatus.valueOf(peerResponse.status()),
+                    body.path("message").asString(""));
         }
         return body;
     }

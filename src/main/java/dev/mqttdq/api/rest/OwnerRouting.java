@@ -48,11 +48,11 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
         if (name == null || isHere(name, request)) {
             return true;
         }
-        Response answer = forward(name, request, Forwarding.body(request));
-        if (answer.status() < HttpStatus.BAD_REQUEST.value()) {
+        Response peerResponse = forward(name, request, Forwarding.body(request));
+        if (peerResponse.status() < HttpStatus.BAD_REQUEST.value()) {
             ownerSucceeded(name, request);
         }
-        Forwarding.copy(answer, response);
+        Forwarding.copy(peerResponse, response);
         return false;
     }
 

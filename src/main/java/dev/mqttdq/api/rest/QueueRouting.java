@@ -233,9 +233,9 @@ class QueueRouting extends OwnerRouting {
         List<FailedNode> failed = new ArrayList<>();
         for (Map.Entry<String, CompletableFuture<Response>> other : others.entrySet()) {
             try {
-                Response answer = other.getValue().join();
-                JsonNode part = JSON.readTree(answer.body());
-                if (answer.status() == 200) {
+                Response peerResponse = other.getValue().join();
+                JsonNode part = JSON.readTree(peerResponse.body());
+                if (peerResponse.status() == 200) {
                     QueuePage ofPeer = Responses.read(part, QueuePage.class);
                     queues.addAll(ofPeer.data());
                     more |= ofPeer.meta().hasnext();

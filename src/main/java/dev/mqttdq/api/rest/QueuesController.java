@@ -147,10 +147,10 @@ class QueuesController {
                     Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
         }
         if (!routing.isHere(settings.name(), request)) {
-            Response answer = routing.forward(
+            Response peerResponse = routing.forward(
                     settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
-            Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(answer.body());
-            return PluginApi.json(HttpStatus.valueOf(answer.status()), withWarnings(response, warnings));
+            Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(peerResponse.body());
+            return PluginApi.json(HttpStatus.valueOf(peerResponse.status()), withWarnings(response, warnings));
         }
         QueueView created = queues.create(settings);
         LikelyMistakes.ofQueue(settings, configured().queues())
@@ -334,9 +334,9 @@ class QueuesController {
         List<String> failed = new ArrayList<>();
         routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
             try {
-                Response answer = asked.join();
-                if (answer.status() != HttpStatus.NO_CONTENT.value()) {
-                    failed.add(peer + " responded with " + new String(answer.body(), StandardCharsets.UTF_8));
+                Response peerResponse = asked.join();
+                if (peerResponse.status() != HttpStatus.NO_CONTENT.value()) {
+                    failed.add(peer + " responded with " + new String(peerResponse.body(), StandardCharsets.UTF_8));
                 }
             } catch (CompletionException e) {
                 failed.add(OwnerRouting.reason(e));

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * or a secret there are no owners.
  *
  * <p>Every two seconds each instance asks the others for their {@link QueueNode}, also those that have left the list,
- * which may still have messages. It finds itself by its name, or when it hears its own answer. The thread
+ * which may still have messages. It finds itself by its name, or when it hears its own response. The thread
  * {@code cluster-queues} does that.
  */
 public final class QueuePeers extends RemoteQueues {
@@ -43,7 +43,7 @@ public final class QueuePeers extends RemoteQueues {
 
     private static final int MAX_POLLS_WITHOUT_LISTENER = 5;
 
-    private final RepeatedWarning notMade;
+    private final RepeatedWarning creationFailed;
 
     /** Consecutive polls at which a peer had queues but no listener. */
     private final Map<ServerAddress, Integer> pollsWithoutListener = new HashMap<>();
@@ -64,7 +64,7 @@ public final class QueuePeers extends RemoteQueues {
     public QueuePeers(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client, LongSupplier nanoTime) {
         super(self, settings, client, nanoTime);
 
-        notMade = new RepeatedWarning(nanoTime);
+        creationFailed = new RepeatedWarning(nanoTime);
         List<ServerAddress> peers = listed();
         view = new View(peers, named(peers), Map.of());
     }
@@ -97,26 +97,26 @@ public final class QueuePeers extends RemoteQueues {
         if (!peers.isEmpty()) {
             asked.addAll(view.others().keySet());
         }
-        Map<ServerAddress, CompletableFuture<@Nullable QueueNode>> answers = new HashMap<>();
+        Map<ServerAddress, CompletableFuture<@Nullable QueueNode>> responses = new HashMap<>();
         for (ServerAddress peer : asked) {
             if (!peer.equals(view.self())) {
-                answers.put(peer, stateOf(peer, INTERVAL));
+                responses.put(peer, stateOf(peer, INTERVAL));
             }
         }
-        var unused = CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> loop.execute(() -> seen(peers, answers)));
+        var unused = CompletableFuture.allOf(responses.values().toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> loop.execute(() -> seen(peers, responses)));
     }
 
-    private void seen(List<ServerAddress> peers, Map<ServerAddress, CompletableFuture<@Nullable QueueNode>> answers) {
+    private void seen(List<ServerAddress> peers, Map<ServerAddress, CompletableFuture<@Nullable QueueNode>> responses) {
         View before = view;
         ServerAddress own = before.self();
         if (own == null || !peers.contains(own)) {
             own = named(peers);
         }
         Map<ServerAddress, QueueNode> others = new HashMap<>();
-        for (Map.Entry<ServerAddress, CompletableFuture<@Nullable QueueNode>> answer : answers.entrySet()) {
-            ServerAddress peer = answer.getKey();
-            QueueNode now = answer.getValue().join();
+        for (Map.Entry<ServerAddress, CompletableFuture<@Nullable QueueNode>> response : responses.entrySet()) {
+            ServerAddress peer = response.getKey();
+            QueueNode now = response.getValue().join();
             // An unresponsive peer keeps its last known state while it is listed or holds messages.
             QueueNode last = now == null ? before.others().get(peer) : now;
             if (last != null && last.instance().equals(self.instance())) {
@@ -226,9 +226,9 @@ public final class QueuePeers extends RemoteQueues {
                         ? CompletableFuture.completedFuture(made)
                         // It may be there already.
                         : describe(queue.name()).thenApply(present -> present.status() == 200 ? present : made))
-                .thenApply(answer -> isSubscribed(queue.name(), answer))
+                .thenApply(response -> isSubscribed(queue.name(), response))
                 .exceptionally(failure -> {
-                    notMade(queue.name(), PeerException.deepest(failure));
+                    creationFailed(queue.name(), PeerException.deepest(failure));
                     return false;
                 });
     }
@@ -236,26 +236,26 @@ public final class QueuePeers extends RemoteQueues {
     @Override
     public CompletableFuture<Existence> existence(String queue) {
         return describe(queue)
-                .thenApply(answer -> switch (answer.status()) {
+                .thenApply(response -> switch (response.status()) {
                     case 200 -> Existence.PRESENT;
                     case 404 -> Existence.MISSING;
                     default -> Existence.UNKNOWN;
                 })
                 .exceptionally(failure -> {
-                    notMade(queue, PeerException.deepest(failure));
+                    creationFailed(queue, PeerException.deepest(failure));
                     return Existence.UNKNOWN;
                 });
     }
 
-    private boolean isSubscribed(String queue, Response answer) {
-        if (answer.status() != 200) {
-            notMade(queue, new String(answer.body(), StandardCharsets.UTF_8));
+    private boolean isSubscribed(String queue, Response response) {
+        if (response.status() != 200) {
+            creationFailed(queue, new String(response.body(), StandardCharsets.UTF_8));
         }
-        return isSubscribed(answer);
+        return isSubscribed(response);
     }
 
-    private void notMade(String queue, String why) {
-        notMade.warn(suppressed -> log.warn(
+    private void creationFailed(String queue, String why) {
+        creationFailed.warn(suppressed -> log.warn(
                 "Queue {}: cannot create it at its owner: {}{}", queue, why, RepeatedWarning.suppressed(suppressed)));
     }
 }

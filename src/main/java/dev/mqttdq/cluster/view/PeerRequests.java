@@ -73,10 +73,10 @@ public final class PeerRequests {
         return new Responses(bodies, failed);
     }
 
-    private static JsonNode body(Response answer) {
-        JsonNode body = JsonMapper.shared().readTree(answer.body());
-        if (answer.status() != 200) {
-            throw new PeerException("returned HTTP " + answer.status() + ": "
+    private static JsonNode body(Response response) {
+        JsonNode body = JsonMapper.shared().readTree(response.body());
+        if (response.status() != 200) {
+            throw new PeerException("returned HTTP " + response.status() + ": "
                     + body.path("message").asString(""));
         }
         return body;
