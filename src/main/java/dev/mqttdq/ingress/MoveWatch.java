@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports a {@link TopicMove} that cannot finish, and finishes one when the session has caught up. MQTT does not mark
- * the end of a backlog, so that takes a broker that responds but sends nothing or, with steady traffic, a long time of reading. Belongs to the
- * session's loop.
+ * the end of a backlog, so that takes a broker that responds but sends nothing or, with steady traffic, a long time of
+ * reading. Belongs to the session's loop.
  */
 final class MoveWatch {
 
