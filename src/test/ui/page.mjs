@@ -297,14 +297,17 @@ async function readTheDescription() {
 
 try {
   await page.clock.install({time: new Date('2026-01-15T10:00:00')});
-  for (const [name, check] of Object.entries(states)) {
+  const selection = await stage('selection');
+  for (const name of selection ? selection.split(' ') : Object.keys(states)) {
     await stage(name);
     await open(name === 'many' ? 3 : 12);
-    await check();
+    await states[name]();
     assert.deepEqual(troubles, [], name);
   }
-  await readTheDescription();
-  await onlyLook();
+  if (!selection) {
+    await readTheDescription();
+    await onlyLook();
+  }
 } finally {
   await finish();
 }

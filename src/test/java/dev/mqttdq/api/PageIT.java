@@ -33,6 +33,13 @@ class PageIT {
     }
 
     @Test
+    void resendsADeadLetterByKeyboard() throws Exception {
+        run("page.mjs", "losing");
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
     void showsEveryState() throws Exception {
         run("page.mjs");
     }
@@ -43,10 +50,13 @@ class PageIT {
         run("traffic.mjs");
     }
 
-    private void run(String script) throws Exception {
+    private void run(String script, String... onlyStates) throws Exception {
         Stage stage = new Stage(bridges, operations, configuration, queues);
 
         Browser.run(script, port, name -> {
+            if (name.equals("selection")) {
+                return String.join(" ", onlyStates);
+            }
             stage.set(name);
             return "";
         });
