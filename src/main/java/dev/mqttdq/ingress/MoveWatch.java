@@ -70,7 +70,12 @@ final class MoveWatch {
         if (arrived == 0 && intake.isIdle()) {
             return isSessionEmpty(connection);
         }
-        // Short gaps belong to steady traffic. Waiting for the disk or a stalled broker is no progress.
+        if (quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0) {
+            // The ping got no response during the gap. A stall is no progress, and lets the backlog grow.
+            expectsShortBacklog = false;
+            quietSeconds = 0;
+        }
+        // Other gaps belong to steady traffic. Waiting for the disk is no progress.
         if (arrived > 0) {
             int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
             readingSeconds += seconds;

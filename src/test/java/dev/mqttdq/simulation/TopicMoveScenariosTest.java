@@ -114,6 +114,29 @@ class TopicMoveScenariosTest {
         assertAllDeliveredAndNoMoreDuplicates();
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, 10", "false, 150"})
+    void repeatedStallsDoNotUseUpTheTimeLimitOfAMove(boolean byReload, int stalls) {
+        site.local.maxInflight = 1;
+        site.start(WHOLE);
+        IntStream.range(0, 2_000).forEach(i -> publish());
+        if (byReload) {
+            site.reload(EXCLUDED);
+        } else {
+            site.stop();
+            site.begin(EXCLUDED);
+        }
+
+        for (int stall = 0; stall < stalls; stall++) {
+            long stored = site.bridge("one").counts().enqueue();
+            site.runUntil(() -> site.bridge("one").counts().enqueue() > stored + 1);
+            site.loopback.stall(ofSeconds(8));
+            site.run(ofSeconds(8));
+        }
+
+        assertAllDeliveredAndNoMoreDuplicates();
+    }
+
     @Test
     void anExclusionAppliesSoonIfTheBrokerRespondsAndSendsNothing() {
         site.start(WHOLE);
