@@ -48,6 +48,16 @@ public final class RevocationLists {
     /** A client need not send an intermediate CA that the listener trusts, so its chain may not show these. */
     private final List<X509Certificate> revokedAuthorities = new ArrayList<>();
 
+    /** The new lists fit into the heap, but not beside those in use. */
+    public static final class RestartRequiredException extends IOException {
+
+        private static final long serialVersionUID = 1L;
+
+        RestartRequiredException(String message) {
+            super(message);
+        }
+    }
+
     private RevocationLists(List<X509CRL> lists, List<X509Certificate> authorities, byte[] source) {
         this.lists = lists;
         this.authorities = List.copyOf(authorities);
@@ -85,7 +95,7 @@ public final class RevocationLists {
         }
         long whileRunning = Math.max((source.length + fileBytes) * HEAP_PER_BYTE, fileBytes * HEAP_PER_RENEWED_BYTE);
         if (!lists.isEmpty() && whileRunning > heapBytes) {
-            throw new IOException(
+            throw new RestartRequiredException(
                     "its renewal needs a heap of more than %d MB (now %d MB); restart the service to load it"
                             .formatted(whileRunning >> 20, heapBytes >> 20));
         }

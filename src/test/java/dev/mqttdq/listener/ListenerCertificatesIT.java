@@ -107,6 +107,10 @@ class ListenerCertificatesIT {
 
         WholeFile.write(list, "");
         await().until(() -> !fixture.listener().certificates().unusable().isEmpty());
+        assertThat(fixture.listener().certificates().unusable())
+                .singleElement()
+                .asString()
+                .endsWith("so replace the file");
         try (WireClient revoked = new WireClient(connect(context(stolen), "TLSv1.3"))) {
             assertThat(login(revoked)).isEqualTo(NOT_AUTHORIZED);
         }

@@ -3,6 +3,7 @@ package dev.mqttdq.listener.transport;
 import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.RevocationLists;
+import dev.mqttdq.config.RevocationLists.RestartRequiredException;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.validation.CredentialFiles;
@@ -70,6 +71,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             Input input,
             SslBundle identity,
             SSLContext context,
+            List<X509Certificate> authorities,
             List<String> fingerprints,
             List<CertificateExpiry> expiries,
             List<String> warnings) {}
@@ -113,20 +115,21 @@ public final class TlsEngines implements Supplier<SSLEngine> {
                 log.info("Listener: loaded the changed revocation lists");
             }
         } catch (IOException e) {
-            problems.add(KEY + ": " + e.getMessage()
-                    + "; the previous revocations stay in use until the file is replaced or the service restarts");
+            // A restart with a damaged file would leave the TLS ports closed.
+            String advice = e.getCause() instanceof RestartRequiredException ? "" : ", so replace the file";
+            problems.add(KEY + ": " + e.getMessage() + "; the previous revocations stay in use until the next start"
+                    + advice);
         }
         unusable = List.copyOf(problems);
     }
 
     private RevocationLists loadRevocations(RevocationLists inUse) throws IOException {
         Path file = settings.crlfile();
-        String authorities = loaded.input.authorities;
-        if (file == null || authorities == null) {
+        if (file == null || loaded.input.authorities == null) {
             return RevocationLists.NONE;
         }
         try {
-            return inUse.replacedBy(RegularFile.read(file), PemFiles.parse(authorities), MemoryBudget.OF_PROCESS);
+            return inUse.replacedBy(RegularFile.read(file), loaded.authorities, MemoryBudget.OF_PROCESS);
         } catch (IOException | GeneralSecurityException e) {
             throw unreadable("crlfile", file, e);
         }
@@ -176,8 +179,9 @@ public final class TlsEngines implements Supplier<SSLEngine> {
                         .forEach(own -> expiries.add(CertificateExpiry.of(Listener.KEY, Role.OWN, own)));
             }
             TrustManager[] trust = {};
+            List<X509Certificate> authorities = List.of();
             if (input.authorities != null) {
-                List<X509Certificate> authorities = PemFiles.parse(input.authorities);
+                authorities = PemFiles.parse(input.authorities);
                 TrustManager verifier = SslBundle.of(new PemSslStoreBundle(null, PemSslStore.of(authorities, null)))
                         .getManagers()
                         .getTrustManagers()[0];
@@ -186,7 +190,14 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             }
             SSLContext context = SSLContext.getInstance(identity.getProtocol());
             context.init(identity.getManagers().getKeyManagers(), trust, null);
-            return new Loaded(input, identity, context, fingerprints, List.copyOf(expiries), warnings(input, identity));
+            return new Loaded(
+                    input,
+                    identity,
+                    context,
+                    authorities,
+                    fingerprints,
+                    List.copyOf(expiries),
+                    warnings(input, identity));
         } catch (GeneralSecurityException | IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
             throw failure(e);
         }

@@ -121,6 +121,7 @@ class ClientCertificatesTest {
 
         assertThat(inUse.replacedBy(small, List.of(), memory)).isNotSameAs(inUse);
         assertThatThrownBy(() -> inUse.replacedBy(Arrays.copyOf(large, large.length + 1), List.of(), memory))
+                .isInstanceOf(RevocationLists.RestartRequiredException.class)
                 .hasMessageContainingAll("needs a heap of more than 64 MB", "restart the service");
         assertThatThrownBy(() -> RevocationLists.NONE.replacedBy(new byte[2 << 20], List.of(), memory))
                 .hasMessageContainingAll("needs a heap of more than 40 MB", "raise -Xmx");
