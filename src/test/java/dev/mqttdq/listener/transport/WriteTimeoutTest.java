@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.transport;
 
+import static io.netty.handler.timeout.IdleStateEvent.FIRST_WRITER_IDLE_STATE_EVENT;
 import static io.netty.handler.timeout.IdleStateEvent.WRITER_IDLE_STATE_EVENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -55,6 +56,15 @@ class WriteTimeoutTest {
     @Test
     void furtherWritesAreNoProgress() {
         assertThat(checks(4, () -> write(2))).containsExactly(false, false, false, true);
+    }
+
+    @Test
+    void aCompletedWriteRestartsTheTimeoutEvenIfItsBufferIsUsedAgain() {
+        write(1_000);
+        assertThat(checks(3, () -> {})).containsOnly(false);
+
+        assertThat(timeout.hasExpired(FIRST_WRITER_IDLE_STATE_EVENT)).isFalse();
+        assertThat(checks(3, () -> {})).containsExactly(false, false, true);
     }
 
     private void write(int bytes) {
