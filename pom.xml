@@ -47,6 +47,8 @@
     <excludedGroups>slow,system</excludedGroups>
     <!-- Integration tests mostly wait for brokers and other processes. -->
     <it.forks>3</it.forks>
+    <!-- A class-data archive costs more than it saves in the few service starts of the default tests. -->
+    <service.archive.skip>true</service.archive.skip>
     <test-artemis.version>2.40.0</test-artemis.version>
     <hivemq-ce.version>2025.5</hivemq-ce.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -457,6 +459,7 @@
           <forkCount>${it.forks}</forkCount>
           <systemPropertyVariables>
             <service.packaged>true</service.packaged>
+            <service.archive.skip>${service.archive.skip}</service.archive.skip>
             <kafka.share>true</kafka.share>
           </systemPropertyVariables>
           <!-- Those in a browser come first, and short ones at the end. -->
@@ -829,6 +832,7 @@
         <simulation.seeds>60</simulation.seeds>
         <!-- These tests mostly wait for timeouts and other processes, so more of them fit beside each other. -->
         <it.forks>4</it.forks>
+        <service.archive.skip>false</service.archive.skip>
         <sbom.phase>generate-resources</sbom.phase>
         <packages.phase>package</packages.phase>
       </properties>

@@ -22,8 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The arguments of {@code java} that start the service. As in the packages and the container image, a jar is extracted
- * and gets a class-data archive, which cuts the processor time of a start to a third. With {@code -Dservice.jar}, jars
- * run as they are.
+ * and gets a class-data archive, which cuts the processor time of a start to a third. With {@code -Dservice.jar} or
+ * {@code -Dservice.archive.skip}, jars run as they are.
  */
 final class ServiceCommand {
 
@@ -55,7 +55,7 @@ final class ServiceCommand {
     }
 
     static List<String> of(Path jar) {
-        if (!PLAIN_JAR.isEmpty()) {
+        if (!PLAIN_JAR.isEmpty() || Boolean.getBoolean("service.archive.skip")) {
             return plain(jar);
         }
         return archived(jar.resolveSibling("service-start"), jar, directory -> {
