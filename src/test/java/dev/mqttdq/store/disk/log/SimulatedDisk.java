@@ -2,8 +2,10 @@ package dev.mqttdq.store.disk.log;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.file.Disk;
+import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.disk.DiskEngine;
 import dev.mqttdq.store.disk.file.DirectoryLock;
+import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.disk.journal.SharedJournals;
 import dev.mqttdq.store.disk.layout.BridgeDirectories;
@@ -239,6 +241,10 @@ public final class SimulatedDisk {
                 }
             }
         });
+    }
+
+    public Catalog catalog() {
+        return new DiskCatalog(root, disk);
     }
 
     private void changeUntracked(Path file) throws IOException {
