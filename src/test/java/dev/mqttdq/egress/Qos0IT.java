@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -72,6 +73,8 @@ class Qos0IT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aPoisonMessageIsDeadLetteredInsteadOfResentForEver() {
         peer.on(
                 PUBLISH,

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -91,6 +92,8 @@ class RemoteLinkIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theAutomaticWindowGrowsOnALongLink() throws IOException {
         try (EmulatedLink link =
                         new EmulatedLink(peer.port(), 10_000_000, Duration.ofMillis(400), Duration.ofSeconds(5));
@@ -201,6 +204,8 @@ class RemoteLinkIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
+    @Tag("slow")
+    @Tag("ci")
     void returnsToThePrimaryAfterTheMessagesInFlight(int connections) {
         try (ScriptedPeer primary = ScriptedPeer.started().on(CONNECT, Reaction.reason(0x88));
                 TcpProxy fallback = TcpProxy.to(peer.port());

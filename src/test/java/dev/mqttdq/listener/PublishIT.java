@@ -35,6 +35,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -439,6 +440,8 @@ class PublishIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void backpressurePausesOneClientAndKeepsItsConnectionAlive() {
         CompletableFuture<BitSet> write = a.stall();
         int messages = 1_000;

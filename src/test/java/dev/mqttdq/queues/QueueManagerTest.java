@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -187,6 +188,8 @@ class QueueManagerTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void transfersDeadLettersThatAnEarlierReleaseLeftBehindAndKeepsRejectedOnes() throws IOException {
         write("declare.a.topic_filter = a");
         configurations.reload().join();

@@ -116,6 +116,8 @@ class TopicMoveScenariosTest {
 
     @ParameterizedTest
     @CsvSource({"true, 10", "false, 150"})
+    @Tag("slow")
+    @Tag("ci")
     void repeatedStallsDoNotUseUpTheTimeLimitOfAMove(boolean byReload, int stalls) {
         site.local.maxInflight = 1;
         site.start(WHOLE);

@@ -27,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -105,6 +106,8 @@ class BatchSenderIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void deadLettersAMessageWithMoreUserPropertiesThanAReceiverAccepts() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.started(settings(TOPIC))) {
             List<UserProperty> properties = Collections.nCopies(10_001, new UserProperty("k", "v"));
@@ -117,6 +120,8 @@ class BatchSenderIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aBatchOnALongTopicStaysWithinTheMemoryLimitOfAReceiver() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.opened(settings("b".repeat(30_000)), InstantSource.system())) {
             bridge.appendAll(Collections.nCopies(
