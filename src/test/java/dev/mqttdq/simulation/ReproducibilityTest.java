@@ -1,9 +1,8 @@
 package dev.mqttdq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.nio.file.FileSystems;
+import dev.mqttdq.store.disk.log.SimulatedDisk;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -17,9 +16,7 @@ class ReproducibilityTest {
 
     @Test
     void aSeedReproducesItsRun() {
-        assumeTrue(
-                FileSystems.getDefault().supportedFileAttributeViews().contains("unix"),
-                "the simulated disk needs a Unix file system");
+        SimulatedDisk.assumeSupported();
         Set<Simulation.Result> results = new HashSet<>();
         try (Simulator simulator = new Simulator()) {
             for (long seed = 1; seed <= SEEDS; seed++) {

@@ -3,7 +3,7 @@ package dev.mqttdq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.nio.file.FileSystems;
+import dev.mqttdq.store.disk.log.SimulatedDisk;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -36,9 +36,7 @@ class SimulationTest {
 
     @BeforeEach
     void requireInodes() {
-        assumeTrue(
-                FileSystems.getDefault().supportedFileAttributeViews().contains("unix"),
-                "the simulated disk needs a Unix file system");
+        SimulatedDisk.assumeSupported();
     }
 
     @AfterAll

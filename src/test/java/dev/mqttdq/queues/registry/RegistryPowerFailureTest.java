@@ -1,7 +1,6 @@
 package dev.mqttdq.queues.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -44,9 +43,7 @@ class RegistryPowerFailureTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void confirmedChangesSurvive(long seed, @TempDir(factory = InMemory.class) Path directory) throws IOException {
-        assumeTrue(
-                directory.getFileSystem().supportedFileAttributeViews().contains("unix"),
-                "the simulated disk needs a Unix file system");
+        SimulatedDisk.assumeSupported();
         Random random = new Random(new Random(seed).nextLong());
         Path data = Files.createDirectory(directory.resolve("data"));
         SimulatedDisk disk = new SimulatedDisk(data, Files.createDirectory(directory.resolve("links")), random);

@@ -1,7 +1,6 @@
 package dev.mqttdq.store.disk.layout;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -47,9 +46,7 @@ class InterruptedLayoutChangeTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void eachGenerationIsFoundInOrder(int seed, @TempDir Path directory) throws IOException {
-        assumeTrue(
-                directory.getFileSystem().supportedFileAttributeViews().contains("unix"),
-                "the simulated disk needs a Unix file system");
+        SimulatedDisk.assumeSupported();
         Random random = new Random(new Random(seed).nextLong());
         Path data = Files.createDirectory(directory.resolve("data"));
         disk = new SimulatedDisk(data, Files.createDirectory(directory.resolve("links")), random);

@@ -4,7 +4,6 @@ import static dev.mqttdq.store.QueueFixture.MEGABYTE;
 import static dev.mqttdq.store.QueueFixture.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
@@ -55,9 +54,7 @@ class DamagedCardTest {
 
     @BeforeEach
     void createDisk() throws IOException {
-        assumeTrue(
-                directory.getFileSystem().supportedFileAttributeViews().contains("unix"),
-                "the simulated disk needs a Unix file system");
+        SimulatedDisk.assumeSupported();
         Path data = Files.createDirectory(directory.resolve("data"));
         partition = data.resolve("0");
         disk = new SimulatedDisk(data, Files.createDirectory(directory.resolve("links")), new Random(1));

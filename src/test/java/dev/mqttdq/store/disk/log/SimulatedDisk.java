@@ -1,5 +1,7 @@
 package dev.mqttdq.store.disk.log;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.catalog.Catalog;
@@ -16,6 +18,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -241,6 +244,13 @@ public final class SimulatedDisk {
                 }
             }
         });
+    }
+
+    /** Skips the calling test on a file system without inodes. */
+    public static void assumeSupported() {
+        assumeTrue(
+                FileSystems.getDefault().supportedFileAttributeViews().contains("unix"),
+                "the simulated disk needs a Unix file system");
     }
 
     public Catalog catalog() {
