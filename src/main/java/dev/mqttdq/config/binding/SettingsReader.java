@@ -4,6 +4,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.settings.ServerAddress;
@@ -59,6 +60,7 @@ public final class SettingsReader {
 
     private final Findings findings;
     private final Function<String, @Nullable String> environment;
+    private final Function<String, @Nullable String> environmentOfGrants;
     private final Path dataDir;
     private final Map<String, String> variables = new HashMap<>();
 
@@ -73,6 +75,9 @@ public final class SettingsReader {
     /** Read before all other settings. */
     private Defaults defaults = Defaults.V1;
 
+    /** The keys of the allow rules that have been read. */
+    private final Set<String> allowRuleKeys = new HashSet<>();
+
     private final Set<String> implied = new HashSet<>();
     private final Set<String> untyped = new HashSet<>();
     private final Map<String, Object> templates = new HashMap<>();
@@ -81,11 +86,13 @@ public final class SettingsReader {
 
     /**
      * @param environment the environment variables, by name
+     * @param environmentOfGrants the same for the listener's users and allow rules, which must keep no removed value
      * @param sharesSessions true if instances share their subscriptions, whatever the cluster and engine settings say
      */
     public SettingsReader(
             Findings findings,
             Function<String, @Nullable String> environment,
+            Function<String, @Nullable String> environmentOfGrants,
             Path dataDir,
             SiteValues site,
             boolean sharesSessions) {
@@ -93,6 +100,7 @@ public final class SettingsReader {
         this.site = site;
         this.findings = findings;
         this.environment = environment;
+        this.environmentOfGrants = environmentOfGrants;
         this.dataDir = dataDir;
     }
 
@@ -100,6 +108,7 @@ public final class SettingsReader {
     public SettingsReader(Findings findings) {
         this(
                 findings,
+                name -> "${" + name + "}",
                 name -> "${" + name + "}",
                 Path.of(""),
                 new SiteValues(SitePlaceholders.NODE, () -> SitePlaceholders.SITE_ID),
@@ -142,6 +151,10 @@ public final class SettingsReader {
         String name = String.valueOf(given.get("name"));
         settings.byKey().forEach((key, setting) -> {
             String place = SettingsTree.dotted(path, key);
+            boolean isRule = setting.component().getDeclaringRecord() == Rule.class;
+            if (isRule && Boolean.TRUE.equals(values.get("allow"))) {
+                allowRuleKeys.add(place);
+            }
             Object raw = V2Defaults.covers(setting) ? writtenOrImplied(setting, tree, values, place) : tree.get(key);
             Object value = switch (setting.form()) {
                 case ITEMS -> items(setting, SettingsTree.map(raw), place);
@@ -149,8 +162,8 @@ public final class SettingsReader {
                 case OPTION -> value(setting, option(setting, tree, values), place, name);
                 default -> value(setting, raw, place, name);
             };
-            if (setting.component().getDeclaringRecord() == Rule.class && variables.containsKey(place)) {
-                value = selector(value, place, Boolean.TRUE.equals(values.get("allow")));
+            if (isRule && variables.containsKey(place)) {
+                value = selector(value, place, allowRuleKeys.contains(place));
             }
             boolean isBroker = setting.component().getType() == BrokerSettings.class;
             values.put(key, isBroker ? broker(Objects.requireNonNull(value), place, path) : value);
@@ -390,7 +403,8 @@ public final class SettingsReader {
             return text;
         }
         variables.put(key, text);
-        String value = environment.apply(name.get());
+        boolean grantsAccess = key.startsWith(Listener.KEY + ".users") || allowRuleKeys.contains(key);
+        String value = (grantsAccess ? environmentOfGrants : environment).apply(name.get());
         if (value == null) {
             findings.note(Level.ERROR, key + " names the environment variable " + name.get() + ", which is not set");
         }

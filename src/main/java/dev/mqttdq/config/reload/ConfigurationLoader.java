@@ -221,6 +221,7 @@ public final class ConfigurationLoader {
         SettingsReader reader = new SettingsReader(
                 findings,
                 variables,
+                variables::current,
                 dataDir,
                 new SiteValues(nodeName, () -> site.siteId(findings)),
                 keepSharedSessions);
@@ -256,7 +257,7 @@ public final class ConfigurationLoader {
     @Nullable
     String resolve(String value) {
         Optional<String> name = VariableReference.nameIn(value);
-        return name.isPresent() ? variables.apply(name.get()) : value;
+        return name.isPresent() ? variables.peek(name.get()) : value;
     }
 
     /** The names of the variables that a configuration refers to and that are not set, sorted. */

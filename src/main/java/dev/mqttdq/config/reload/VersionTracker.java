@@ -190,7 +190,7 @@ final class VersionTracker {
 
     /** A removed secret file is no change, so that replacing a Secret does not disturb the bridges that use it. */
     boolean differsFromLastRead(String fingerprint, Set<String> secrets) {
-        return !fingerprint.equals(lastRead) || !secretsRead.containsAll(secrets);
+        return !fingerprint.equals(lastRead) || !secretsRead.equals(secrets);
     }
 
     /** Whether the active version is a file without settings. A ConfigMap does not count. */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up variables, and keeps the value of one whose secret file disappears. Otherwise any reload would replace a
- * working password with the text of its reference. Thread-safe.
+ * working password with the text of its reference. Settings that grant access use the {@link #current} value instead.
+ * Thread-safe.
  */
 public final class LastKnownVariables implements Function<String, @Nullable String> {
 
@@ -30,6 +31,17 @@ public final class LastKnownVariables implements Function<String, @Nullable Stri
         }
         lastValues.put(name, value);
         return value;
+    }
+
+    /** Null as soon as the file is removed. */
+    public @Nullable String current(String name) {
+        return source.apply(name);
+    }
+
+    /** Like {@link #apply}, but does not start to keep the value. */
+    public @Nullable String peek(String name) {
+        String value = source.apply(name);
+        return value == null ? lastValues.get(name) : value;
     }
 
     public void forgetAllExcept(Collection<String> names) {

@@ -3,7 +3,10 @@ package dev.mqttdq.config.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.source.SecretFiles;
+import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.WholeFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,10 +28,11 @@ class LateSecretFileTest {
     Path secrets;
 
     private ConfigurationService service;
+    private Path file;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        Path file = WholeFile.write(directory.resolve("c.conf"), "remotes.r.server = \"${EMQXDQ_SERVER}\"");
+        file = WholeFile.write(directory.resolve("c.conf"), "remotes.r.server = \"${EMQXDQ_SERVER}\"");
         ConfigurationLoader loader = new ConfigurationLoader(
                 ConfigurationSources.hocon("")
                         .property("mqtt-dq.config-file", file.toString())
@@ -73,6 +77,33 @@ class LateSecretFileTest {
         write("second:1883");
         assertThat(serverAfterPolls(2)).isEqualTo("second:1883");
         assertThat(service.warnings()).isEmpty();
+    }
+
+    @Test
+    void aRemovedFileGrantsNoAccess() throws IOException {
+        WholeFile.write(secrets.resolve("EMQXDQ_HASH"), "{noop}secret");
+        WholeFile.write(secrets.resolve("EMQXDQ_NAME"), "pump");
+        WholeFile.write(file, """
+                remotes.r { server = "cloud:1883", username = "${EMQXDQ_NAME}" }
+                listener.users.pump = "${EMQXDQ_HASH}"
+                listener.rules = [
+                  { allow = false, username = "${EMQXDQ_NAME}", topics = ["$queue/admin"] }
+                  { allow = true, username = "${EMQXDQ_NAME}", topics = ["$queue/#"] }
+                ]
+                """);
+        serverAfterPolls(2);
+        assertThat(service.current().queues().listener().users()).containsValue(new Secret("{noop}secret"));
+
+        Files.delete(secrets.resolve("EMQXDQ_HASH"));
+        Files.delete(secrets.resolve("EMQXDQ_NAME"));
+        serverAfterPolls(2);
+
+        Listener listener = service.current().queues().listener();
+        assertThat(listener.users()).containsValue(new Secret("${EMQXDQ_HASH}"));
+        assertThat(listener.rules()).extracting(Rule::username).containsExactly("pump", Rule.NOBODY);
+        assertThat(service.current().remotes().get("r").username()).isEqualTo("pump");
+        assertThat(service.unsetVariables()).containsExactly("EMQXDQ_HASH");
+        assertThat(service.warnings()).singleElement().asString().contains("EMQXDQ_NAME was removed");
     }
 
     @Test
