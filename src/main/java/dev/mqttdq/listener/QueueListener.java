@@ -47,6 +47,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -199,10 +200,7 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
      * @param search a part of the user name or client ID of the connections to list
      */
     public ListenerView view(String search, int limit) {
-        List<ListenerView.Connection> all = new ArrayList<>();
-        CompletableFuture.runAsync(
-                        () -> context.sessions().forEachConnection(client -> all.add(client.view())), ioThread)
-                .join();
+        List<ListenerView.Connection> all = allConnections();
         Function<ListenerView.Connection, String> name =
                 one -> new ClientName(one.username(), one.clientid()).toString();
         return new ListenerView(
@@ -219,6 +217,30 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
                 ports.state().port(Endpoint::tls),
                 context.reports().refusedLogins(),
                 context.clients().recentRefusals().all());
+    }
+
+    private List<ListenerView.Connection> allConnections() {
+        List<ListenerView.Connection> all = new ArrayList<>();
+        CompletableFuture.runAsync(
+                        () -> context.sessions().forEachConnection(client -> all.add(client.view())), ioThread)
+                .join();
+        return all;
+    }
+
+    /** Selects among the connections of clients, without those of peers. Blocks briefly. */
+    public List<ListenerView.Connection> connections(Predicate<ListenerView.Connection> wanted) {
+        return allConnections().stream()
+                .filter(one -> !ClientName.isInstance(one.username()))
+                .filter(wanted)
+                .toList();
+    }
+
+    /** Closes a client's connection; false if it is not connected, or is a peer. Blocks briefly. */
+    public boolean disconnect(@Nullable String username, String clientId) {
+        ClientName name = new ClientName(username, clientId);
+        return !name.isInstance()
+                && CompletableFuture.supplyAsync(() -> context.sessions().disconnect(name), ioThread)
+                        .join();
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */

@@ -85,6 +85,16 @@ final class Sessions {
         return all.get(name);
     }
 
+    /** Closes a connection at the operator's request, and returns whether there was one. */
+    boolean disconnect(ClientName name) {
+        Session session = all.get(name);
+        if (session == null || offline.contains(session) || ended.contains(session)) {
+            return false;
+        }
+        session.ifConnected(client -> client.disconnect(Disconnect.ADMINISTRATIVE_ACTION));
+        return true;
+    }
+
     List<Session> all() {
         return List.copyOf(all.values());
     }
