@@ -14,15 +14,30 @@ public interface ConfigurationStates {
     /** The active configuration and its origin. */
     ConfigurationState current();
 
+    /** Whether one of its runtime warnings prevents the status ok. */
+    default boolean isDegraded() {
+        return false;
+    }
+
     @Configuration(proxyBeanMethods = false)
     class InForce {
 
         @Bean
         ConfigurationStates configurationStates(ConfigurationService service, List<RuntimeWarnings> sources) {
-            return () -> service.state()
-                    .withWarnings(sources.stream()
-                            .flatMap(source -> source.warnings().stream())
-                            .toList());
+            return new ConfigurationStates() {
+                @Override
+                public ConfigurationState current() {
+                    return service.state()
+                            .withWarnings(sources.stream()
+                                    .flatMap(source -> source.warnings().stream())
+                                    .toList());
+                }
+
+                @Override
+                public boolean isDegraded() {
+                    return sources.stream().anyMatch(RuntimeWarnings::degradesStatus);
+                }
+            };
         }
     }
 }

@@ -7,4 +7,9 @@ public interface RuntimeWarnings {
 
     /** Thread-safe and non-blocking. */
     List<String> warnings();
+
+    /** Whether one of the warnings prevents the status ok. */
+    default boolean degradesStatus() {
+        return false;
+    }
 }

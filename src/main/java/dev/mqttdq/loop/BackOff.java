@@ -1,6 +1,10 @@
 package dev.mqttdq.loop;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -14,11 +18,12 @@ public final class BackOff {
 
     private static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
+    private static final int RELAY_RETRIES_PER_SECOND = 20;
     /** This many doublings reach any maximum, and do not overflow. */
     private static final int MAX_DOUBLINGS = 20;
 
     private final Duration first;
-    private final Duration longest;
+    private final Supplier<Duration> longest;
     private final RandomGenerator random;
     private int failures;
 
@@ -31,6 +36,10 @@ public final class BackOff {
     }
 
     public BackOff(Duration first, Duration longest, RandomGenerator random) {
+        this(first, () -> longest, random);
+    }
+
+    private BackOff(Duration first, Supplier<Duration> longest, RandomGenerator random) {
         this.first = first;
         this.longest = longest;
         this.random = random;
@@ -59,6 +68,15 @@ public final class BackOff {
         return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), random);
     }
 
+    /** The back-off for a relay: 1 s to 5 s while few are failing, and up to 60 s so that many do not flood a peer. */
+    public static BackOff ofRelay(IntSupplier failingRelays, RandomGenerator random) {
+        Supplier<Duration> longest = () -> {
+            long seconds = failingRelays.getAsInt() / RELAY_RETRIES_PER_SECOND;
+            return Duration.ofSeconds(Math.max(STEADY.toSeconds(), Math.min(seconds, LONGEST.toSeconds())));
+        };
+        return new BackOff(Duration.ofSeconds(1), longest, random);
+    }
+
     /** The back-off for disk errors: 100 ms to 5 s. */
     public static BackOff ofDisk() {
         return new BackOff(Duration.ofMillis(100), STEADY, () -> 0);
@@ -72,7 +90,7 @@ public final class BackOff {
     /** The delay after this many consecutive failures, counted from 1. */
     public Duration after(int failures) {
         Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MAX_DOUBLINGS));
-        Duration delay = doubled.compareTo(longest) < 0 ? doubled : longest;
+        Duration delay = Collections.min(List.of(doubled, longest.get()));
         return Duration.ofNanos((long) (delay.toNanos() * (1 - JITTER * random.nextDouble())));
     }
 

@@ -141,12 +141,13 @@ final class QueueAutoCreator {
                 .orElseGet(() -> CompletableFuture.completedFuture(false));
     }
 
-    /** An established queue is granted even while its source is unreachable, so that its backlog can be consumed. */
+    /** An established queue is granted even while its source or its owner is unreachable. */
     private CompletableFuture<Boolean> createAtOwner(MessageQueueSettings settings) {
         String name = settings.name();
         return context.instances().existence(name).thenCompose(before -> {
             if (before == Existence.UNKNOWN) {
-                return CompletableFuture.completedFuture(false);
+                boolean wasPresent = context.instances().queuesOfPeers().containsKey(name);
+                return CompletableFuture.completedFuture(wasPresent && !unconfirmed.contains(name));
             }
             if (before == Existence.PRESENT && !unconfirmed.contains(name)) {
                 return CompletableFuture.completedFuture(true);

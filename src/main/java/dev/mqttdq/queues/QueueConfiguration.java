@@ -8,6 +8,7 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -65,6 +66,11 @@ class QueueConfiguration {
                         nanoTime,
                         clock,
                         network));
+    }
+
+    @Bean
+    Relays relays(QueueManager queues) {
+        return queues.relays();
     }
 
     @Bean

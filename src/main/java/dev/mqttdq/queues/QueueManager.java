@@ -22,6 +22,7 @@ import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
+import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
@@ -374,7 +375,13 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public Optional<MessageQueueSettings> settingsOf(String name) {
-        return context.registry().serving(name).map(QueueDefinition::settings);
+        return registry.serving(name)
+                .map(QueueDefinition::settings)
+                .or(() -> Optional.ofNullable(instances.queuesOfPeers().get(name)));
+    }
+
+    Relays relays() {
+        return context.subscriptions().relays();
     }
 
     @Override

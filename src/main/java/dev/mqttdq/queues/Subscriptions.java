@@ -1,7 +1,5 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.Consumer;
 import dev.mqttdq.queues.dispatch.Dispatcher;
@@ -12,6 +10,7 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.queues.placement.Relay;
 import dev.mqttdq.queues.placement.Relay.RelayedConsumer;
+import dev.mqttdq.queues.placement.Relays;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -31,22 +30,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class Subscriptions {
 
-    private final String node;
     private final Instances instances;
-    private final Network network;
-    private final LongSupplier nanoTime;
+    private final Relays allRelays;
     private final Map<String, NameEntry> byName = new HashMap<>();
     private final Map<MessageQueue, Set<String>> namesByQueue = new HashMap<>();
-    private final Map<ServerAddress, ConnectionLog> logs = new HashMap<>();
-    /** Numbers the relays, for unique user names. */
-    private long relayed;
 
     /** @param node the name of this instance */
     Subscriptions(String node, Instances instances, Network network, LongSupplier nanoTime) {
-        this.node = node;
+
         this.instances = instances;
-        this.network = network;
-        this.nanoTime = nanoTime;
+        allRelays = new Relays(node, instances, network, nanoTime);
+    }
+
+    Relays relays() {
+        return allRelays;
     }
 
     private static final class NameEntry {
@@ -199,13 +196,9 @@ final class Subscriptions {
         }
 
         private Relay relay(PeerListenerEndpoint endpoint) {
-            relayed++;
-            ConnectionLog connectionLog =
-                    logs.computeIfAbsent(endpoint.address(), address -> new ConnectionLog("Queue relay", nanoTime));
-            String username = PeerListenerEndpoint.USERNAMES + node + "/" + relayed;
             RelayedConsumer relayedConsumer =
                     new RelayedConsumer(topic, subscriber, Objects.requireNonNull(subscriber.capacity()));
-            return new Relay(endpoint, username, relayedConsumer, connectionLog, network, nanoTime);
+            return allRelays.open(endpoint, relayedConsumer);
         }
     }
 }

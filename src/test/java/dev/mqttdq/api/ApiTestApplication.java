@@ -15,6 +15,8 @@ import dev.mqttdq.fleet.Site;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -87,6 +89,11 @@ class ApiTestApplication {
     @Bean
     OneInstance instances() {
         return new OneInstance();
+    }
+
+    @Bean
+    Relays relays(Instances instances, Network network) {
+        return new Relays("node", instances, network, System::nanoTime);
     }
 
     @Bean

@@ -131,8 +131,8 @@ class PluginApiController {
     }
 
     /**
-     * The overall status: {@code ok} if every node responded and every bridge is ok or disabled, otherwise
-     * {@code degraded}.
+     * The overall status: {@code ok} if every node responded, every bridge is ok or disabled, and this node can serve
+     * the clients of its listener; otherwise {@code degraded}.
      */
     @GetMapping("/status")
     ResponseEntity<StatusResponse> status() {
@@ -141,6 +141,7 @@ class PluginApiController {
         List<BridgeStatus> bridges =
                 view.bridges().stream().map(BridgeSnapshot::status).toList();
         boolean ok = view.complete()
+                && !configurations.isDegraded()
                 && view.engineProblems().isEmpty()
                 && List.of(BridgeStatus.OK, BridgeStatus.DISABLED).containsAll(bridges);
         boolean rejected = configuration.isRejected();

@@ -4,6 +4,7 @@ import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueListener;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
@@ -11,6 +12,7 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.Instances.Response;
+import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueuePage;
@@ -54,13 +56,15 @@ class QueueRouting extends OwnerRouting {
     private final MessageQueues queues;
     private final QueueListener listener;
     private final LocalNode node;
+    private final Relays relays;
 
-    QueueRouting(Instances instances, MessageQueues queues, QueueListener listener, LocalNode node) {
+    QueueRouting(Instances instances, MessageQueues queues, QueueListener listener, LocalNode node, Relays relays) {
         super("queue");
         this.instances = instances;
         this.queues = queues;
         this.listener = listener;
         this.node = node;
+        this.relays = relays;
     }
 
     @Override
@@ -124,9 +128,11 @@ class QueueRouting extends OwnerRouting {
     /** This instance's queue state. Only peers may read it. */
     @GetMapping(QueueNode.PATH)
     ResponseEntity<QueueNode> node(HttpServletRequest request) {
-        // A subscription to a former name refers to the same queue.
-        List<String> names = queues.queues().stream()
+        List<MessageQueueSettings> here = queues.queues().stream()
                 .map(queue -> queue.definition().settings())
+                .toList();
+        // A subscription to a former name refers to the same queue.
+        List<String> names = here.stream()
                 .flatMap(queue -> Stream.of(queue.name(), queue.renamedFrom()))
                 .filter(Objects::nonNull)
                 .toList();
@@ -137,7 +143,11 @@ class QueueRouting extends OwnerRouting {
                         .filter(name -> instances.ownerOf(name) != Owner.THIS)
                         .toList(),
                 listener.endpoint(request.getServerName().replaceAll("[\\[\\]]", "")),
-                instances.routedQueues()));
+                instances.routedQueues(),
+                instances.shareStorage()
+                        ? List.of()
+                        : here.stream().map(QueueNode::outline).toList(),
+                relays.problems()));
     }
 
     /** Whether the queue exists at its owner. Fails if the owner cannot say. */

@@ -44,6 +44,7 @@ public final class QueuePeers extends RemoteQueues {
     private static final int MAX_POLLS_WITHOUT_LISTENER = 5;
 
     private final RepeatedWarning creationFailed;
+    private final QueueOutlines outlines = new QueueOutlines();
 
     /** Consecutive polls at which a peer had queues but no listener. */
     private final Map<ServerAddress, Integer> pollsWithoutListener = new HashMap<>();
@@ -117,8 +118,11 @@ public final class QueuePeers extends RemoteQueues {
         for (Map.Entry<ServerAddress, CompletableFuture<@Nullable QueueNode>> response : responses.entrySet()) {
             ServerAddress peer = response.getKey();
             QueueNode now = response.getValue().join();
+            if (now != null && !now.instance().equals(self.instance())) {
+                outlines.record(peer, now);
+            }
             // An unresponsive peer keeps its last known state while it is listed or holds messages.
-            QueueNode last = now == null ? before.others().get(peer) : now;
+            QueueNode last = now == null ? before.others().get(peer) : now.placement();
             if (last != null && last.instance().equals(self.instance())) {
                 own = peer;
             } else if (last != null
@@ -127,6 +131,7 @@ public final class QueuePeers extends RemoteQueues {
             }
         }
         others.forEach(this::warnIfListenerIsClosed);
+        outlines.publish(peers);
         View seen = new View(peers, own, Map.copyOf(others));
         view = seen;
         if (!seen.equals(before)) {
@@ -185,6 +190,11 @@ public final class QueuePeers extends RemoteQueues {
         View now = view;
         QueueNode owner = now.peers().isEmpty() ? null : now.others().get(Instances.owner(queue, now.peers()));
         return owner == null ? null : owner.endpoint();
+    }
+
+    @Override
+    public Map<String, MessageQueueSettings> queuesOfPeers() {
+        return outlines.byName();
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -44,12 +45,18 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     /** This timeout exceeds that of a read, because creating a queue waits for the local broker's SUBACK. */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(20);
 
+    /** Longer than the interval between polls. A peer that has left is not polled again. */
+    private static final Duration REPORT_LIFETIME = Duration.ofSeconds(15);
+
+    private record RelayReport(Map<String, String> problemsByQueue, long atNanos) {}
+
     final LocalNode self;
     final Supplier<ClusterSettings> settings;
     final EventLoop loop;
 
     private final PeerClient client;
     private final CoalescedTask polling;
+    private final Map<ServerAddress, RelayReport> relayReports = new ConcurrentHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile InstantSource messageClock = InstantSource.system();
 
@@ -75,13 +82,36 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     /** Completes with null if the peer does not respond. */
     CompletableFuture<@Nullable QueueNode> stateOf(ServerAddress peer, Duration timeout) {
-        return client.queues(peer, timeout).exceptionally(failure -> {
-            log.debug(
-                    "Peer {} does not respond; the status lists it as failed: {}",
-                    peer,
-                    PeerException.deepest(failure));
-            return null;
-        });
+        return client.queues(peer, timeout)
+                .thenApply(node -> recordRelayProblems(peer, node))
+                .exceptionally(failure -> {
+                    log.debug(
+                            "Peer {} does not respond; the status lists it as failed: {}",
+                            peer,
+                            PeerException.deepest(failure));
+                    return null;
+                });
+    }
+
+    private QueueNode recordRelayProblems(ServerAddress peer, QueueNode node) {
+        Map<String, String> problems = node.relayProblems();
+        if (problems == null || problems.isEmpty()) {
+            relayReports.remove(peer);
+        } else {
+            relayReports.put(peer, new RelayReport(problems, loop.nanoTime()));
+        }
+        return node;
+    }
+
+    @Override
+    public List<String> relayProblemsOfPeers() {
+        relayReports.values().removeIf(report -> loop.nanoTime() - report.atNanos > REPORT_LIFETIME.toNanos());
+        return relayReports.values().stream()
+                .flatMap(report -> report.problemsByQueue.entrySet().stream())
+                .filter(problem -> ownerOf(problem.getKey()) == Owner.THIS)
+                .map(Map.Entry::getValue)
+                .sorted()
+                .toList();
     }
 
     abstract Stream<ServerAddress> otherPeers();

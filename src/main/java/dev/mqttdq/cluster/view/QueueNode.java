@@ -1,7 +1,10 @@
 package dev.mqttdq.cluster.view;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +16,17 @@ import org.jspecify.annotations.Nullable;
  * @param leaving the queues that another instance owns, but for which it still has messages
  * @param endpoint the endpoint of its listener; null while that accepts no connections
  * @param routed identifies the shared queues that its listener feeds; null from a release before 0.7.0
+ * @param outlines the {@link #outline} of each queue that peers cannot know otherwise; null before 0.10.0
+ * @param relayProblems describes its failing relays, by queue; null before 0.10.0
  */
 public record QueueNode(
         String instance,
         boolean queues,
         List<String> leaving,
         @Nullable PeerListenerEndpoint endpoint,
-        @Nullable List<String> routed) {
+        @Nullable List<String> routed,
+        @Nullable List<Map<String, Object>> outlines,
+        @Nullable Map<String, String> relayProblems) {
 
     /** The path of this endpoint on the REST API port; only for peers. */
     public static final String PATH = "/api/v5/queues/node";
@@ -35,5 +42,25 @@ public record QueueNode(
 
     public QueueNode {
         leaving = List.copyOf(leaving);
+    }
+
+    /** The settings that decide on a subscription, under their keys in the configuration. */
+    public static Map<String, Object> outline(MessageQueueSettings queue) {
+        return Map.of(
+                "name",
+                queue.name(),
+                "topic_filter",
+                queue.topicFilter().value(),
+                "is_lastvalue",
+                queue.lastValue(),
+                "group_levels",
+                queue.groupLevels(),
+                "renamed_from",
+                Objects.requireNonNullElse(queue.renamedFrom(), ""));
+    }
+
+    /** Only the fields whose change moves queues or relays. */
+    public QueueNode placement() {
+        return new QueueNode(instance, queues, leaving, endpoint, routed, null, null);
     }
 }

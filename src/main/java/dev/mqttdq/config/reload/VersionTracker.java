@@ -188,7 +188,7 @@ final class VersionTracker {
         return !fingerprint().equals(activeFingerprint);
     }
 
-    /** A removed secret file is no change, so that replacing a Secret does not disturb the bridges that use it. */
+    /** A removed secret file counts too, because it may revoke a user. */
     boolean differsFromLastRead(String fingerprint, Set<String> secrets) {
         return !fingerprint.equals(lastRead) || !secretsRead.equals(secrets);
     }

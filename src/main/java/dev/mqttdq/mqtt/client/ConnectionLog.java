@@ -134,6 +134,10 @@ public final class ConnectionLog {
      */
     synchronized void negotiated(Object connection, ServerAddress broker, ProtocolVersion version, boolean downgraded) {
         open.put(connection, new Negotiated(broker, version, downgraded));
+        if (!downgraded && !downgradeLogged) {
+            // The search below would visit thousands of relays for each new one.
+            return;
+        }
         LinkWarning downgrade = downgrade();
         if (downgrade != null && !downgradeLogged) {
             log.warn("{}: {}. {}", name, downgrade.message(), downgrade.advice());

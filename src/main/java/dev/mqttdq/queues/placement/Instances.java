@@ -70,6 +70,19 @@ public interface Instances {
         return null;
     }
 
+    /**
+     * The queues that peers own, as they last reported them, by their present and former names. Each has only the
+     * settings that decide on a subscription. Empty if all instances have one registry.
+     */
+    default Map<String, MessageQueueSettings> queuesOfPeers() {
+        return Map.of();
+    }
+
+    /** Describes the relays of peers that keep failing to consume this instance's queues. */
+    default List<String> relayProblemsOfPeers() {
+        return List.of();
+    }
+
     /** Whether another instance has queues. */
     boolean haveQueues();
 

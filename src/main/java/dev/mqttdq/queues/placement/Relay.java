@@ -2,6 +2,7 @@ package dev.mqttdq.queues.placement;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.BridgeMessage;
@@ -12,7 +13,6 @@ import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SubscribingConnection;
-import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
@@ -23,7 +23,6 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -46,12 +45,17 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     private final QueueTopic topic;
     private final Subscriber consumer;
+    private final ServerAddress peer;
+    private final Relays relays;
+    private final BackOff backOff;
     private final EventLoop loop;
     private final SupervisedConnection supervisor;
     private final ReceiveBudget held = new ReceiveBudget(() -> HELD_BYTES);
     private final Deque<Buffered> buffered = new ArrayDeque<>();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private int inflight;
+    private boolean hasSocket;
+    private boolean ended;
     private boolean ending;
     private boolean unsubscribed;
     private @Nullable SubscribingConnection current;
@@ -61,14 +65,17 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     private record Buffered(SubscribingConnection from, int packetId, BridgeMessage message) {}
 
-    /** Connects with a user name that is unique at the peer. All connections to one peer share a connection log. */
-    public Relay(
+    /** Connects with a user name that is unique at the peer. */
+    Relay(
             PeerListenerEndpoint endpoint,
             String username,
             RelayedConsumer relayedConsumer,
-            ConnectionLog connectionLog,
+            Relays relays,
             Network network,
             LongSupplier nanoTime) {
+        this.relays = relays;
+        peer = endpoint.address();
+        backOff = BackOff.ofRelay(relays::failing, network.random());
         topic = relayedConsumer.topic();
         consumer = relayedConsumer.consumer();
         Network.IoThread ioThread = network.nextIoThread();
@@ -80,23 +87,37 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         ConnectionSettings settings = ConnectionSettings.ofReceiver(other, consumer.clientId(), other.sessionExpiry())
                 .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT, true));
         supervisor = SupervisedConnection.subscribing(
-                connectionLog,
-                loop,
-                ioThread,
-                () -> settings,
-                null,
-                held,
-                new BackOff(Duration.ofSeconds(1), BackOff.STEADY, network.random()),
-                this,
-                this);
-        loop.execute(supervisor::start);
+                relays.logOf(peer), loop, ioThread, () -> settings, null, held, backOff, this, this);
+        loop.execute(this::start);
+    }
+
+    private void start() {
+        if (ended) {
+            return;
+        }
+        hasSocket = relays.reserveSocket();
+        if (hasSocket) {
+            supervisor.start();
+        } else {
+            relays.failed(
+                    this,
+                    topic.name(),
+                    "that instance has no file descriptor left for a relay. Raise its limit (ulimit -n)");
+            loop.schedule(backOff.next(), this::start);
+        }
     }
 
     /** The peer redelivers unacknowledged messages to others. */
     public void end() {
         loop.execute(() -> {
+            ended = true;
             supervisor.stop();
             buffered.clear();
+            relays.clearFailure(this);
+            if (hasSocket) {
+                hasSocket = false;
+                relays.releaseSocket();
+            }
         });
         loop.close();
     }
@@ -141,6 +162,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                     RemoteException refusal = suback.refusal();
                     if (refusal == null) {
                         supervisor.progressed();
+                        relays.clearFailure(this);
                     } else {
                         supervisor.renew(refusal);
                     }
@@ -149,6 +171,11 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     @Override
     public void disconnected(RemoteException reason) {
+        relays.failed(
+                this,
+                topic.name(),
+                reason.getMessage() + ". Check that the listener at " + peer
+                        + " is reachable and below its connection limit");
         buffered.clear();
         held.release(held.held());
         current = null;

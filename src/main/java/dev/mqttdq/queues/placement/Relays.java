@@ -1,0 +1,128 @@
+package dev.mqttdq.queues.placement;
+
+import dev.mqttdq.config.RuntimeWarnings;
+import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.client.ConnectionLog;
+import dev.mqttdq.mqtt.client.Network;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/** Opens this instance's relays, counts their sockets, and reports those that keep failing. Thread-safe. */
+public final class Relays implements RuntimeWarnings {
+
+    /** Several attempts fit into this time, so a single disconnect is not reported. */
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(10);
+
+    private static final int MAX_REPORTED_QUEUES = 5;
+
+    private record Failure(String queue, String cause, long sinceNanos) {}
+
+    private final String node;
+    private final Instances instances;
+    private final Network network;
+    private final LongSupplier nanoTime;
+    private final Map<ServerAddress, ConnectionLog> logs = new ConcurrentHashMap<>();
+    private final Map<Relay, Failure> failures = new ConcurrentHashMap<>();
+    private final AtomicInteger sockets = new AtomicInteger();
+
+    /** Numbers the relays, for unique user names. */
+    private final AtomicLong opened = new AtomicLong();
+
+    private volatile BooleanSupplier hasFreeDescriptor = () -> true;
+
+    /** @param node the name of this instance */
+    public Relays(String node, Instances instances, Network network, LongSupplier nanoTime) {
+        this.node = node;
+        this.instances = instances;
+        this.network = network;
+        this.nanoTime = nanoTime;
+    }
+
+    public Relay open(PeerListenerEndpoint endpoint, Relay.RelayedConsumer consumer) {
+        String username = PeerListenerEndpoint.USERNAMES + node + "/" + opened.incrementAndGet();
+        return new Relay(endpoint, username, consumer, this, network, nanoTime);
+    }
+
+    /** All connections to one peer share a log. */
+    ConnectionLog logOf(ServerAddress peer) {
+        return logs.computeIfAbsent(peer, any -> new ConnectionLog("Queue relay", nanoTime));
+    }
+
+    /** Makes new relays wait while they would take the file descriptors of the store. */
+    public void connectOnlyIf(BooleanSupplier hasFreeDescriptor) {
+        this.hasFreeDescriptor = hasFreeDescriptor;
+    }
+
+    /** The number of relays that have a socket, or may open one at any time. */
+    public int sockets() {
+        return sockets.get();
+    }
+
+    boolean reserveSocket() {
+        boolean free = hasFreeDescriptor.getAsBoolean();
+        if (free) {
+            sockets.incrementAndGet();
+        }
+        return free;
+    }
+
+    void releaseSocket() {
+        sockets.decrementAndGet();
+    }
+
+    void failed(Relay relay, String queue, String cause) {
+        failures.merge(
+                relay,
+                new Failure(queue, cause, nanoTime.getAsLong()),
+                (first, latest) -> new Failure(queue, cause, first.sinceNanos));
+    }
+
+    void clearFailure(Relay relay) {
+        failures.remove(relay);
+    }
+
+    int failing() {
+        return failures.size();
+    }
+
+    /** Describes the lasting failures of this instance's relays, by queue. */
+    public Map<String, String> problems() {
+        long now = nanoTime.getAsLong();
+        Map<String, List<Failure>> byQueue = failures.values().stream()
+                .filter(failure -> now - failure.sinceNanos >= REPORT_AFTER.toNanos())
+                .collect(Collectors.groupingBy(Failure::queue, TreeMap::new, Collectors.toList()));
+        Map<String, String> problems = new TreeMap<>();
+        byQueue.entrySet().stream()
+                .limit(MAX_REPORTED_QUEUES)
+                .forEach(queue -> problems.put(queue.getKey(), describe(queue.getValue())));
+        return problems;
+    }
+
+    private String describe(List<Failure> ofQueue) {
+        Failure example = ofQueue.get(0);
+        return "queue " + Printable.of(example.queue) + " cannot be relayed to " + ofQueue.size()
+                + " of its consumers at " + node + ", which receive nothing: " + example.cause;
+    }
+
+    @Override
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>(problems().values());
+        warnings.addAll(instances.relayProblemsOfPeers());
+        return warnings;
+    }
+
+    @Override
+    public boolean degradesStatus() {
+        return !warnings().isEmpty();
+    }
+}
