@@ -768,7 +768,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${error-prone.options} -Xep:NullAway:ERROR</arg>
+                    <arg>-Xplugin:ErrorProne ${error-prone.options} -Xep:NullAway:ERROR -Xep:DefaultLocale:ERROR</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

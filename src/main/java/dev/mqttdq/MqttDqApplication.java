@@ -10,6 +10,7 @@ import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.startup.StartStep;
 import java.security.Security;
+import java.util.Locale;
 import java.util.function.LongSupplier;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -33,6 +34,8 @@ public class MqttDqApplication {
     }
 
     public static void main(String[] args) {
+        // Libraries format with the default locale too, such as the time of a log line.
+        Locale.setDefault(Locale.ROOT);
         if (CommandLine.isCommand(args)) {
             // Otherwise picocli opens every nested jar to look for Groovy, and loads JDBC.
             System.setProperty("picocli.disable.closures", "true");

@@ -20,6 +20,7 @@ import dev.mqttdq.config.validation.CredentialFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -103,6 +104,7 @@ final class CheckCommand implements Callable<Integer> {
         }
         terminal.out()
                 .printf(
+                        Locale.ROOT,
                         "%s is valid (bridges: %d, remotes: %d)%n",
                         file,
                         configuration.bridges().size(),

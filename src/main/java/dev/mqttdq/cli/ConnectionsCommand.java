@@ -7,6 +7,7 @@ import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.Responses;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -55,8 +56,11 @@ final class ConnectionsCommand implements Runnable {
     private void print(ListenerView listener) {
         terminal.out()
                 .printf(
+                        Locale.ROOT,
                         "Port: %d. Connections: %d. Refused messages: %d.%n",
-                        listener.port(), listener.connectionCount(), listener.refusedPublishes());
+                        listener.port(),
+                        listener.connectionCount(),
+                        listener.refusedPublishes());
         if (listener.problem() != null) {
             terminal.out().println(Terminal.printable("Problem: " + listener.problem()));
         }

@@ -11,6 +11,7 @@ import dev.mqttdq.response.DrainResponse;
 import dev.mqttdq.response.Responses;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ final class DrainCommand implements Callable<Integer> {
     }
 
     private int drain(ServiceClient service, int seconds) {
-        String request = "{\"deadline_s\": %d, \"if_leaving\": %b}".formatted(seconds, ifLeaving);
+        String request = String.format(Locale.ROOT, "{\"deadline_s\": %d, \"if_leaving\": %b}", seconds, ifLeaving);
         DrainResponse report = Responses.read(service.post(PATH, request), DrainResponse.class);
         if (ifLeaving && !Boolean.TRUE.equals(report.leaving())) {
             out.println("not leaving: " + report.leavingReason() + "; nothing is drained");
@@ -108,6 +109,7 @@ final class DrainCommand implements Callable<Integer> {
             out.println(name + ": drained");
         } else {
             out.printf(
+                    Locale.ROOT,
                     "%s: %d messages remain in %s%s: %s%n",
                     name,
                     left.remaining(),

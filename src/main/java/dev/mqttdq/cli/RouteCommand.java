@@ -10,6 +10,7 @@ import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,16 +74,17 @@ final class RouteCommand implements Runnable {
         if (route.excludedBy() != null) {
             return "%s: excluded by exclude_topic %s".formatted(route.bridge(), route.excludedBy());
         }
-        return "%s%s: partition %d, connector %d, remote %s (%s), topic %s%s%s"
-                .formatted(
-                        route.bridge(),
-                        route.enabled() ? "" : " (disabled)",
-                        route.partition(),
-                        route.connector(),
-                        route.remote(),
-                        route.server(),
-                        route.remoteTopic(),
-                        route.batchTopic() == null ? "" : ", in a batch on " + route.batchTopic(),
-                        route.deliverable() ? "" : " (too long: dropped)");
+        return String.format(
+                Locale.ROOT,
+                "%s%s: partition %d, connector %d, remote %s (%s), topic %s%s%s",
+                route.bridge(),
+                route.enabled() ? "" : " (disabled)",
+                route.partition(),
+                route.connector(),
+                route.remote(),
+                route.server(),
+                route.remoteTopic(),
+                route.batchTopic() == null ? "" : ", in a batch on " + route.batchTopic(),
+                route.deliverable() ? "" : " (too long: dropped)");
     }
 }

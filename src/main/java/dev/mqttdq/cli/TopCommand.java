@@ -14,6 +14,7 @@ import dev.mqttdq.response.TopResponse;
 import dev.mqttdq.response.TopicCounts;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -110,8 +111,11 @@ final class TopCommand implements Runnable {
         long bytes = top.bytes();
         terminal.out()
                 .printf(
+                        Locale.ROOT,
                         "Delivered %d messages (%s) in %s.%n%n",
-                        top.messages(), Formats.bytes(bytes), Formats.duration(Duration.ofSeconds(elapsed)));
+                        top.messages(),
+                        Formats.bytes(bytes),
+                        Formats.duration(Duration.ofSeconds(elapsed)));
         terminal.table(
                 List.of("BYTES", "SHARE", "PER-DAY", "MESSAGES", "TOPIC"),
                 top.topics().stream().map(topic -> {
@@ -126,8 +130,10 @@ final class TopCommand implements Runnable {
         if (top.errorMessages() > 0) {
             terminal.out()
                     .printf(
+                            Locale.ROOT,
                             "%nThere are too many topics to count exactly. Each may have up to %s and %d messages more.%n",
-                            Formats.bytes(top.errorBytes()), top.errorMessages());
+                            Formats.bytes(top.errorBytes()),
+                            top.errorMessages());
         }
     }
 }

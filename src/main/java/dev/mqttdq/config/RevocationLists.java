@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -89,15 +90,19 @@ public final class RevocationLists {
     private void requireHeapFor(long fileBytes, long heapBytes) throws IOException {
         long atStart = fileBytes * HEAP_PER_BYTE;
         if (atStart > heapBytes) {
-            throw new IOException(
-                    "it needs a heap of more than %d MB (now %d MB); raise -Xmx, or omit expired certificates"
-                            .formatted(atStart >> 20, heapBytes >> 20));
+            throw new IOException(String.format(
+                    Locale.ROOT,
+                    "it needs a heap of more than %d MB (now %d MB); raise -Xmx, or omit expired certificates",
+                    atStart >> 20,
+                    heapBytes >> 20));
         }
         long whileRunning = Math.max((source.length + fileBytes) * HEAP_PER_BYTE, fileBytes * HEAP_PER_RENEWED_BYTE);
         if (!lists.isEmpty() && whileRunning > heapBytes) {
-            throw new RestartRequiredException(
-                    "its renewal needs a heap of more than %d MB (now %d MB); restart the service to load it"
-                            .formatted(whileRunning >> 20, heapBytes >> 20));
+            throw new RestartRequiredException(String.format(
+                    Locale.ROOT,
+                    "its renewal needs a heap of more than %d MB (now %d MB); restart the service to load it",
+                    whileRunning >> 20,
+                    heapBytes >> 20));
         }
     }
 

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -170,8 +171,13 @@ final class FirstHopProbe {
             int kept = subscriber.count();
             results.add(new Kept(qos.value(), count, kept));
             if (kept < count) {
-                problems.add("The broker kept %d of %d QoS %d messages. %s"
-                        .formatted(kept, count, qos.value(), remedy(qos, kept)));
+                problems.add(String.format(
+                        Locale.ROOT,
+                        "The broker kept %d of %d QoS %d messages. %s",
+                        kept,
+                        count,
+                        qos.value(),
+                        remedy(qos, kept)));
             }
             subscriber.goOffline();
         }

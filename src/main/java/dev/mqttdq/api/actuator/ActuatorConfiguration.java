@@ -25,6 +25,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -68,7 +69,8 @@ public class ActuatorConfiguration {
             for (BridgeSnapshot bridge : node.current().bridges()) {
                 details.put(bridge.name(), details(bridge));
                 bridge.buffers().forEach(row -> {
-                    String partition = "Partition %d of bridge %s".formatted(row.index(), bridge.name());
+                    String partition =
+                            String.format(Locale.ROOT, "Partition %d of bridge %s", row.index(), bridge.name());
                     warn(partition, "queue.max_total_bytes", row.diskBytes(), row.limitBytes(), warnings);
                 });
             }
@@ -116,7 +118,7 @@ public class ActuatorConfiguration {
     private static void warn(String what, String limit, long used, long allowed, List<String> warnings) {
         long percent = allowed == 0 ? 0 : (long) (used * 100.0 / allowed);
         if (percent >= WARN_PERCENT) {
-            warnings.add("%s holds %d %% of %s".formatted(what, percent, limit));
+            warnings.add(String.format(Locale.ROOT, "%s holds %d %% of %s", what, percent, limit));
         }
     }
 

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -240,10 +241,11 @@ class ConnectionTestController {
         }
         String reason = bridge.statusReason();
         return new Delay(
-                "queued on disk in a backlog of %,d%s"
-                        .formatted(
-                                bridge.counts().enqueue() - bridge.counts().dequeue(),
-                                reason == null ? "" : ": " + reason),
+                String.format(
+                        Locale.ROOT,
+                        "queued on disk in a backlog of %,d%s",
+                        bridge.counts().enqueue() - bridge.counts().dequeue(),
+                        reason == null ? "" : ": " + reason),
                 reason == null ? "It will be sent after the messages ahead of it" : bridge.advice());
     }
 

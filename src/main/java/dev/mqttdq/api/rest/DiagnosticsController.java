@@ -23,6 +23,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -150,8 +151,12 @@ class DiagnosticsController {
     private static String threadDump() {
         StringBuilder dump = new StringBuilder();
         for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {
-            dump.append("\"%s\" #%d %s"
-                    .formatted(Printable.of(thread.getThreadName()), thread.getThreadId(), thread.getThreadState()));
+            dump.append(String.format(
+                    Locale.ROOT,
+                    "\"%s\" #%d %s",
+                    Printable.of(thread.getThreadName()),
+                    thread.getThreadId(),
+                    thread.getThreadState()));
             if (thread.getLockName() != null) {
                 dump.append(" on ").append(thread.getLockName());
             }

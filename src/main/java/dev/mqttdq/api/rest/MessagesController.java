@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -125,13 +126,14 @@ abstract class MessagesController {
     }
 
     private static String pagePath(String name, String state, String topic, @Nullable String cursor) {
-        return "%s/messages?payload=full&limit=%d&state=%s&topic=%s%s"
-                .formatted(
-                        encode(name),
-                        MAX_PAGE_SIZE,
-                        encode(state),
-                        encode(topic),
-                        cursor == null ? "" : "&cursor=" + encode(cursor));
+        return String.format(
+                Locale.ROOT,
+                "%s/messages?payload=full&limit=%d&state=%s&topic=%s%s",
+                encode(name),
+                MAX_PAGE_SIZE,
+                encode(state),
+                encode(topic),
+                cursor == null ? "" : "&cursor=" + encode(cursor));
     }
 
     private static String encode(String text) {

@@ -14,6 +14,7 @@ import dev.mqttdq.startup.Phases;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -158,7 +159,8 @@ final class AdditionalReplica extends Replica {
         long sessions = report.all().filter(part -> !part.sessionEnded()).count();
         return messages + dead + sessions == 0
                 ? null
-                : "%d messages, %d dead letters and %d broker sessions".formatted(messages, dead, sessions);
+                : String.format(
+                        Locale.ROOT, "%d messages, %d dead letters and %d broker sessions", messages, dead, sessions);
     }
 
     /** Runs on SIGTERM before any phase stops. The management context, a child, publishes this event too. */

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.NamespacedKubernetesClient;
 import io.fabric8.kubernetes.client.RequestConfig;
 import io.fabric8.kubernetes.client.RequestConfigBuilder;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -80,8 +81,8 @@ public final class StatefulSetMembership implements Membership {
             return Outlook.stays("StatefulSet %s is scaled to 0: no replica takes over".formatted(name));
         }
         return ordinal < first || ordinal >= first + wanted
-                ? Outlook.leaves(
-                        "StatefulSet %s is scaled to %d replicas, which removes this pod".formatted(name, wanted))
+                ? Outlook.leaves(String.format(
+                        Locale.ROOT, "StatefulSet %s is scaled to %d replicas, which removes this pod", name, wanted))
                 : Outlook.stays("StatefulSet %s keeps this pod".formatted(name));
     }
 }

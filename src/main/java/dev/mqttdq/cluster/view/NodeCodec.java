@@ -9,6 +9,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import java.time.Instant;
+import java.util.Locale;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
@@ -72,8 +73,11 @@ public final class NodeCodec {
                 throw new PeerException("returned JSON that is not a node status: is it another service?");
             }
             if (protocol.asLong() != PROTOCOL) {
-                throw new PeerException("speaks version %s of the protocol between instances, this one version %d: "
-                                .formatted(protocol.asString(), PROTOCOL)
+                throw new PeerException(String.format(
+                                Locale.ROOT,
+                                "speaks version %s of the protocol between instances, this one version %d: ",
+                                protocol.asString(),
+                                PROTOCOL)
                         + "run the same release everywhere");
             }
             return JSON.treeToValue(letter, Letter.class).view();

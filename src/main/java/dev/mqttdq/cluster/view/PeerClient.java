@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -125,13 +126,16 @@ public final class PeerClient implements AutoCloseable {
     private static @Nullable String problem(ResponseInfo head) {
         int status = head.statusCode();
         if (status == 401 || status == 403) {
-            return "refused the secret (HTTP %d): all instances need the same mqtt-dq.cluster.secret".formatted(status);
+            return String.format(
+                    Locale.ROOT,
+                    "refused the secret (HTTP %d): all instances need the same mqtt-dq.cluster.secret",
+                    status);
         }
         if (status == 404) {
             return "does not serve " + NodeCodec.PATH + " (HTTP 404): is it another service, or another release?";
         }
         if (status >= 300 && status < 400) {
-            return "returned a redirect (HTTP %d), which is not followed".formatted(status);
+            return String.format(Locale.ROOT, "returned a redirect (HTTP %d), which is not followed", status);
         }
         if (status != 200) {
             return "returned HTTP " + status;

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -94,6 +95,6 @@ public final class Findings {
 
     private static String escaped(String control) {
         int named = "\n\r\t".indexOf(control);
-        return named < 0 ? "\\u%04x".formatted((int) control.charAt(0)) : "\\" + "nrt".charAt(named);
+        return named < 0 ? String.format(Locale.ROOT, "\\u%04x", (int) control.charAt(0)) : "\\" + "nrt".charAt(named);
     }
 }

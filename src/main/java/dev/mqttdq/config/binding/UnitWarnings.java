@@ -2,6 +2,7 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.value.TimeSyntax;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -30,8 +31,10 @@ final class UnitWarnings {
         long number = BARE.matcher(text).matches() ? Long.parseLong(text) : 0;
         if (parsed instanceof Duration duration) {
             if (TimeSyntax.isAmbiguous(text)) {
-                return Optional.of(
-                        "is read as %d minutes, not months; write min, or d for days".formatted(duration.toMinutes()));
+                return Optional.of(String.format(
+                        Locale.ROOT,
+                        "is read as %d minutes, not months; write min, or d for days",
+                        duration.toMinutes()));
             }
             return number == 0 ? Optional.empty() : ofBareDuration(setting, number, duration);
         }
@@ -42,7 +45,8 @@ final class UnitWarnings {
             return Optional.of("is read as %s bytes, not bits; write a capital B".formatted(parsed));
         }
         return number > 0 && number <= largestImplausibleSize(setting)
-                ? Optional.of("has no unit and is read as %d bytes; add a unit such as B, MB or GB".formatted(number))
+                ? Optional.of(String.format(
+                        Locale.ROOT, "has no unit and is read as %d bytes; add a unit such as B, MB or GB", number))
                 : Optional.empty();
     }
 
@@ -60,8 +64,10 @@ final class UnitWarnings {
                 ? parsed.multipliedBy(FAR_OFF).compareTo(usual) <= 0
                 : looksLikeSeconds(setting, number, usual);
         return implausible
-                ? Optional.of(
-                        "has no unit and is read as %d milliseconds; add a unit such as ms, s or d".formatted(number))
+                ? Optional.of(String.format(
+                        Locale.ROOT,
+                        "has no unit and is read as %d milliseconds; add a unit such as ms, s or d",
+                        number))
                 : Optional.empty();
     }
 

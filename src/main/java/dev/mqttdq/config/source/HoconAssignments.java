@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -117,10 +118,13 @@ final class HoconAssignments {
         }
         boolean mayKeepEarlier = appends || value.stream().anyMatch(part -> part.startsWith("${"));
         if (earlier != null && !mayKeepEarlier && !earlier.value().equals(value)) {
-            warn(
-                    "%s is set on line %d and again on line %d, and only the last value counts; use a list for several values, or"
-                                    .formatted(key, earlier.line(), start)
-                            + " rename a copied block");
+            warn(String.format(
+                            Locale.ROOT,
+                            "%s is set on line %d and again on line %d, and only the last value counts; use a list for several values, or",
+                            key,
+                            earlier.line(),
+                            start)
+                    + " rename a copied block");
         }
     }
 
@@ -142,13 +146,17 @@ final class HoconAssignments {
                 continue;
             }
             if (startsItem && FALSE_QUOTES.indexOf(token.charAt(0)) >= 0) {
-                warn(
-                        "%s on line %d starts with a single or typographic quote, which becomes part of the value; use double quotes (\")"
-                                .formatted(key, line));
+                warn(String.format(
+                        Locale.ROOT,
+                        "%s on line %d starts with a single or typographic quote, which becomes part of the value; use double quotes (\")",
+                        key,
+                        line));
             } else if (token.endsWith(";")) {
-                warn(
-                        "%s on line %d has a ';', which becomes part of the value; remove it, or put it inside double quotes"
-                                .formatted(key, line));
+                warn(String.format(
+                        Locale.ROOT,
+                        "%s on line %d has a ';', which becomes part of the value; remove it, or put it inside double quotes",
+                        key,
+                        line));
             }
             if (token.equals("[")) {
                 openLists++;

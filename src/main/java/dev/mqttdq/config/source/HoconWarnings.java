@@ -2,6 +2,7 @@ package dev.mqttdq.config.source;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,25 +29,26 @@ final class HoconWarnings {
             if (token.group("assigned") != null) {
                 key = token.group("word");
             } else if (token.group("comment") != null && touchesValue(text, token.start())) {
-                warnings.add(
-                        "%s on line %d is cut off by '%s', which starts a comment; quote the value, or put a space before the comment"
-                                .formatted(
-                                        key,
-                                        line(text, token.start()),
-                                        token.group().startsWith("#") ? "#" : "//"));
+                warnings.add(String.format(
+                        Locale.ROOT,
+                        "%s on line %d is cut off by '%s', which starts a comment; quote the value, or put a space before the comment",
+                        key,
+                        line(text, token.start()),
+                        token.group().startsWith("#") ? "#" : "//"));
             } else if (token.group("comment") != null
                     && HIDDEN_LINE.matcher(token.group()).find()) {
-                warnings.add(
-                        "the comment on line %d continues past a line end other than LF, and hides the text after it; save the file with LF or CRLF line ends"
-                                .formatted(line(text, token.start())));
+                warnings.add(String.format(
+                        Locale.ROOT,
+                        "the comment on line %d continues past a line end other than LF, and hides the text after it; save the file with LF or CRLF line ends",
+                        line(text, token.start())));
             } else if (optional != null && !topLevelKeys.contains(optional)) {
-                warnings.add(
-                        "%s on line %d: ${?%s} does not read the environment; write \"${EMQXDQ_%s}\" with the quotes"
-                                .formatted(
-                                        key,
-                                        line(text, token.start()),
-                                        optional,
-                                        optional.replaceFirst("^EMQXDQ_", "")));
+                warnings.add(String.format(
+                        Locale.ROOT,
+                        "%s on line %d: ${?%s} does not read the environment; write \"${EMQXDQ_%s}\" with the quotes",
+                        key,
+                        line(text, token.start()),
+                        optional,
+                        optional.replaceFirst("^EMQXDQ_", "")));
             }
         }
         warnings.addAll(HoconAssignments.warnings(text));

@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.message.Printable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -42,9 +43,11 @@ final class YamlKeys extends SafeConstructor {
             }
             String read = String.valueOf(constructObject(key));
             if (!read.equals(key.getValue())) {
-                warnings.add(
-                        "YAML reads the name on line %d as '%s'; put it in quotes, with renamed_from if it has stored messages"
-                                .formatted(key.getStartMark().getLine() + 1, Printable.of(read)));
+                warnings.add(String.format(
+                        Locale.ROOT,
+                        "YAML reads the name on line %d as '%s'; put it in quotes, with renamed_from if it has stored messages",
+                        key.getStartMark().getLine() + 1,
+                        Printable.of(read)));
             }
         }
         super.constructMapping2ndStep(node, mapping);

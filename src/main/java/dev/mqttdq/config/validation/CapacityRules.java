@@ -6,6 +6,7 @@ import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import java.lang.management.ManagementFactory;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -53,8 +54,13 @@ public final class CapacityRules {
                 .sum();
         long descriptors = RESERVED_DESCRIPTORS + 2 * partitions + connections + queues * QUEUE_DESCRIPTORS;
         if (descriptorLimit >= 0 && descriptors > descriptorLimit) {
-            return Optional.of("%d queues need %d file descriptors, but the limit is %d; raise it, or %s"
-                    .formatted(queues, descriptors, descriptorLimit, USE_GROUPS));
+            return Optional.of(String.format(
+                    Locale.ROOT,
+                    "%d queues need %d file descriptors, but the limit is %d; raise it, or %s",
+                    queues,
+                    descriptors,
+                    descriptorLimit,
+                    USE_GROUPS));
         }
         return heapProblem(queues, QUEUE_BYTES, MemoryBudget.requiredHeap(partitions, connections), budget);
     }
@@ -65,8 +71,13 @@ public final class CapacityRules {
         if (queues == 0 || required <= budget.heapBytes()) {
             return Optional.empty();
         }
-        return Optional.of("%d queues need a heap of at least %d MB, but it has %d MB; raise -Xmx, or %s"
-                .formatted(queues, (required >> 20) + 1, budget.heapBytes() >> 20, USE_GROUPS));
+        return Optional.of(String.format(
+                Locale.ROOT,
+                "%d queues need a heap of at least %d MB, but it has %d MB; raise -Xmx, or %s",
+                queues,
+                (required >> 20) + 1,
+                budget.heapBytes() >> 20,
+                USE_GROUPS));
     }
 
     private static Stream<BridgeSettings> enabledBridges(Configuration configuration) {

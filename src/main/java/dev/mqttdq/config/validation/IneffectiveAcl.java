@@ -9,6 +9,7 @@ import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
@@ -130,16 +131,22 @@ final class IneffectiveAcl {
                 .filter(earlier -> rules.get(earlier).allow() != rule.allow() && covers(rules.get(earlier), rule))
                 .findFirst();
         if (covering.isPresent()) {
-            return Optional.of("has no effect, because %s[%d] matches first; put it before that rule"
-                    .formatted(RULES, covering.getAsInt()));
+            return Optional.of(String.format(
+                    Locale.ROOT,
+                    "has no effect, because %s[%d] matches first; put it before that rule",
+                    RULES,
+                    covering.getAsInt()));
         }
         if (rule.allow() || isFinalCatchAll(rules, index)) {
             return Optional.empty();
         }
         return DefeatedDenyRules.defeating(rules, index).stream()
-                .mapToObj(earlier -> ("does not deny all of its topics, because %s[%d] matches first and allows some;"
-                                + " put it before that rule")
-                        .formatted(RULES, earlier))
+                .mapToObj(earlier -> String.format(
+                        Locale.ROOT,
+                        "does not deny all of its topics, because %s[%d] matches first and allows some;"
+                                + " put it before that rule",
+                        RULES,
+                        earlier))
                 .findFirst();
     }
 

@@ -6,6 +6,7 @@ import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -194,13 +195,14 @@ public final class HangUpEvidence {
     }
 
     private static String describe(OutboundPublish sent) {
-        return "the connection fails after publishing to %s (%d bytes, QoS %d%s); the message is retried%s"
-                .formatted(
-                        Printable.of(sent.topic()),
-                        sent.payload().length,
-                        sent.qos().value(),
-                        sent.retain() ? ", retained" : "",
-                        PublishFailure.poisonHint(sent));
+        return String.format(
+                Locale.ROOT,
+                "the connection fails after publishing to %s (%d bytes, QoS %d%s); the message is retried%s",
+                Printable.of(sent.topic()),
+                sent.payload().length,
+                sent.qos().value(),
+                sent.retain() ? ", retained" : "",
+                PublishFailure.poisonHint(sent));
     }
 
     /** The remote has acknowledged a message. Only one that was sent after the last hang-up says anything new. */

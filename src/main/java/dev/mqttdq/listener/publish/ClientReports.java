@@ -134,8 +134,13 @@ public final class ClientReports {
         String destinations = route.isEmpty()
                 ? "the listener"
                 : route.stream().map(Destination::toString).collect(Collectors.joining(" and "));
-        String event = "a message for %s from %s has waited over %d s for %s"
-                .formatted(Printable.of(topic), Printable.of(client), waited.toSeconds(), destinations);
+        String event = String.format(
+                Locale.ROOT,
+                "a message for %s from %s has waited over %d s for %s",
+                Printable.of(topic),
+                Printable.of(client),
+                waited.toSeconds(),
+                destinations);
         String advice = "Check the status of that destination; if it is ok, raise the heap size for large uploads";
         warn(ClientProblems.PUBLISH_WAITING, event + ". " + advice);
         show(client, ClientProblems.PUBLISH_WAITING, event, advice, false);

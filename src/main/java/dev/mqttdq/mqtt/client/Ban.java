@@ -3,6 +3,7 @@ package dev.mqttdq.mqtt.client;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,8 +73,12 @@ final class Ban {
                 : " has refused a working login after frequent connects, which may be a ban";
         return new LinkWarning(
                 isActive(now) ? LinkWarning.BANNED : "connects_limited",
-                "%s%s; each client ID connects at most %d times a minute"
-                        .formatted(broker.displayName(), event, connectsPerMinute(broker, now)),
+                String.format(
+                        Locale.ROOT,
+                        "%s%s; each client ID connects at most %d times a minute",
+                        broker.displayName(),
+                        event,
+                        connectsPerMinute(broker, now)),
                 "Wait for the ban to end, or lift it at the broker. Set %s.max_connects_per_minute below the broker's limit%s"
                         .formatted(broker.key(), certain ? "" : ". If there is no ban, check the credentials"));
     }

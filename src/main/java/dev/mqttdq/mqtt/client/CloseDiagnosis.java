@@ -6,6 +6,7 @@ import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -96,12 +97,13 @@ final class CloseDiagnosis {
         LongSummaryStatistics lifetimes = recent.stream()
                 .mapToLong(close -> seconds(close.facts.lifetime()))
                 .summaryStatistics();
-        return "closed %d times in %d minutes, after %s%d s"
-                .formatted(
-                        recent.size(),
-                        PERIOD.toMinutes(),
-                        lifetimes.getMin() == lifetimes.getMax() ? "" : lifetimes.getMin() + " to ",
-                        lifetimes.getMax());
+        return String.format(
+                Locale.ROOT,
+                "closed %d times in %d minutes, after %s%d s",
+                recent.size(),
+                PERIOD.toMinutes(),
+                lifetimes.getMin() == lifetimes.getMax() ? "" : lifetimes.getMin() + " to ",
+                lifetimes.getMax());
     }
 
     private static long seconds(Duration time) {
@@ -111,9 +113,15 @@ final class CloseDiagnosis {
     private static LinkWarning idleTimeout(BrokerSettings broker, long seconds) {
         return new LinkWarning(
                 "idle_timeout",
-                "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker"
-                        .formatted(broker.displayName(), seconds),
-                "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check the broker's log"
-                        .formatted(seconds, broker.key()));
+                String.format(
+                        Locale.ROOT,
+                        "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker",
+                        broker.displayName(),
+                        seconds),
+                String.format(
+                        Locale.ROOT,
+                        "Set keepalive_s below %d in %s and its bridges, or raise the timeout. If that does not help, check the broker's log",
+                        seconds,
+                        broker.key()));
     }
 }

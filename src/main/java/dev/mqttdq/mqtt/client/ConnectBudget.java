@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -198,8 +199,11 @@ final class ConnectBudget {
             return new Wait(
                     delay,
                     WAITING
-                            + "%d connects a minute (%s.max_connects_per_minute)"
-                                    .formatted(ban.connectsPerMinute(broker, now), broker.key()));
+                            + String.format(
+                                    Locale.ROOT,
+                                    "%d connects a minute (%s.max_connects_per_minute)",
+                                    ban.connectsPerMinute(broker, now),
+                                    broker.key()));
         }
         return new Wait(
                 delay,

@@ -27,6 +27,7 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -238,12 +239,13 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
                 .tester(settings.with(settings.options().with(ConnectionOptions.Feature.TEST, true)), this);
         connection.connect();
         Connack connack = accepted.get();
-        return "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s"
-                .formatted(
-                        connack.receiveMaximum(),
-                        connack.maximumQos().value(),
-                        connack.maximumPacketSize(),
-                        connack.retainAvailable() ? "supported" : "not supported");
+        return String.format(
+                Locale.ROOT,
+                "accepted; up to %d messages in flight, QoS up to %d, packets up to %,d bytes, retained messages %s",
+                connack.receiveMaximum(),
+                connack.maximumQos().value(),
+                connack.maximumPacketSize(),
+                connack.retainAvailable() ? "supported" : "not supported");
     }
 
     @Override

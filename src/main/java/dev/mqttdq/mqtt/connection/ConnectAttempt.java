@@ -21,6 +21,7 @@ import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -203,9 +204,12 @@ final class ConnectAttempt {
     private RemoteException noResponse(Duration limit) {
         return new RemoteException(
                 RemoteException.Reason.CONNECT_FAILED,
-                "connection failed: no %s from %s within %d s"
-                        .formatted(
-                                sessionCheck == null ? "CONNACK" : "response", settings.server(), limit.toSeconds()));
+                String.format(
+                        Locale.ROOT,
+                        "connection failed: no %s from %s within %d s",
+                        sessionCheck == null ? "CONNACK" : "response",
+                        settings.server(),
+                        limit.toSeconds()));
     }
 
     private void open(Target target, int addressIndex) {

@@ -10,6 +10,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -197,8 +198,11 @@ public final class QueueRegistry {
         require(
                 queues.size() < options().maxQueueCount(),
                 Kind.MAX_QUEUE_COUNT_REACHED,
-                "Queue limit reached: %d message queues exist and max_queue_count is %d"
-                        .formatted(queues.size(), options().maxQueueCount()));
+                String.format(
+                        Locale.ROOT,
+                        "Queue limit reached: %d message queues exist and max_queue_count is %d",
+                        queues.size(),
+                        options().maxQueueCount()));
         String former = settings.renamedFrom();
         require(
                 former == null || !queues.containsKey(former),

@@ -13,6 +13,7 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -334,12 +335,13 @@ public final class BrokerDropWatch {
             monitor.warn(
                     Kind.BROKER_DROPS,
                     degraded && !subscription.readsBrokerQueues(),
-                    "%s dropped %d messages%s (counted over all its clients), probably at its limit %s"
-                            .formatted(
-                                    source.displayName(),
-                                    dropped,
-                                    when,
-                                    mosquitto ? "max_queued_messages" : "mqtt.max_mqueue_len"),
+                    String.format(
+                            Locale.ROOT,
+                            "%s dropped %d messages%s (counted over all its clients), probably at its limit %s",
+                            source.displayName(),
+                            dropped,
+                            when,
+                            mosquitto ? "max_queued_messages" : "mqtt.max_mqueue_len"),
                     "%s at the broker. If its log names only other clients, set %s.watch_drops = false"
                             .formatted(remedy, source.key()));
         }

@@ -11,6 +11,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Compares what the source broker grants with what was requested, and reports the differences. */
@@ -48,9 +49,12 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
             monitor.warn(
                     Kind.SESSION_EXPIRY_REDUCED,
                     true,
-                    "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages"
-                            .formatted(
-                                    source.displayName(), source.sessionExpiry().toSeconds(), expiry.toSeconds()),
+                    String.format(
+                            Locale.ROOT,
+                            "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages",
+                            source.displayName(),
+                            source.sessionExpiry().toSeconds(),
+                            expiry.toSeconds()),
                     "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
                             .formatted(source.key()));
         } else {
@@ -79,16 +83,18 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         monitor.warn(
                 Kind.QOS_DOWNGRADED,
                 lossy,
-                "%s granted QoS %d instead of QoS %d, so %s"
-                        .formatted(
-                                source.displayName(),
-                                granted.value(),
-                                source.subscribeQos().value(),
-                                lossy
-                                        ? "it does not redeliver messages after a disconnect"
-                                        : "QoS 2 messages arrive as QoS 1"),
-                "Raise the broker's maximum QoS, or accept it with %s.subscribe_qos = %d"
-                        .formatted(source.key(), granted.value()));
+                String.format(
+                        Locale.ROOT,
+                        "%s granted QoS %d instead of QoS %d, so %s",
+                        source.displayName(),
+                        granted.value(),
+                        source.subscribeQos().value(),
+                        lossy ? "it does not redeliver messages after a disconnect" : "QoS 2 messages arrive as QoS 1"),
+                String.format(
+                        Locale.ROOT,
+                        "Raise the broker's maximum QoS, or accept it with %s.subscribe_qos = %d",
+                        source.key(),
+                        granted.value()));
     }
 
     public void disconnected(RemoteException reason) {
@@ -116,8 +122,12 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         monitor.warn(
                 Kind.SESSION_RESUMING,
                 false,
-                "%s %s for over %d s; it may be loading a large backlog"
-                        .formatted(source.displayName(), silence, waited.toSeconds()),
+                String.format(
+                        Locale.ROOT,
+                        "%s %s for over %d s; it may be loading a large backlog",
+                        source.displayName(),
+                        silence,
+                        waited.toSeconds()),
                 "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
                         .formatted(source.key()));
     }
@@ -171,8 +181,11 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         monitor.warn(
                 Kind.BROKER_QUEUE_FULL,
                 true,
-                "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest"
-                        .formatted(subscription.source().displayName(), limit),
+                String.format(
+                        Locale.ROOT,
+                        "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest",
+                        subscription.source().displayName(),
+                        limit),
                 "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
@@ -185,8 +198,11 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
             monitor.warn(
                     Kind.BROKER_BACKLOG,
                     false,
-                    "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited"
-                            .formatted(subscription.source().displayName(), ceiling),
+                    String.format(
+                            Locale.ROOT,
+                            "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited",
+                            subscription.source().displayName(),
+                            ceiling),
                     "Check the broker's log, and raise its queue or in-flight limit per client" + EMQX_CAVEAT);
         }
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -46,6 +47,7 @@ public final class PartitionDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionDirectory.class);
 
     private static final Pattern SEGMENT = Pattern.compile("[0-8]\\d{18}(-[0-8]\\d{18})?\\.seg");
+    private static final Pattern DIGIT = Pattern.compile("\\p{Nd}");
     private static final String REWRITING = ".rewriting";
     private static final String SALVAGED = ".salvaged";
     private static final String CORRUPT = ".corrupt-";
@@ -103,11 +105,11 @@ public final class PartitionDirectory {
     }
 
     public Path segment(long firstOffset) {
-        return directory.resolve("%019d.seg".formatted(firstOffset));
+        return directory.resolve(String.format(Locale.ROOT, "%019d.seg", firstOffset));
     }
 
     public Path segment(long from, long to) {
-        return directory.resolve("%019d-%019d.seg".formatted(from, to));
+        return directory.resolve(String.format(Locale.ROOT, "%019d-%019d.seg", from, to));
     }
 
     public Path rewriting(long from, long to) {
@@ -128,6 +130,40 @@ public final class PartitionDirectory {
     /** Valid before {@link #segments}, which removes the marker. */
     public boolean isJournalSalvaged() {
         return Files.exists(salvaged(journal()));
+    }
+
+    /**
+     * Renames the segments that releases up to 0.9.0 named with the digits of the locale, such as Arabic or Bengali.
+     *
+     * @return those whose ASCII name belongs to another file
+     */
+    public List<Path> renameLocalizedSegments() {
+        List<Path> conflicting = new ArrayList<>();
+        for (Path file : files()) {
+            Path renamed = file.resolveSibling(nameOf(file));
+            if (renamed.equals(file)) {
+                continue;
+            }
+            if (Files.exists(renamed)) {
+                conflicting.add(file);
+            } else {
+                move(file, renamed);
+            }
+        }
+        return conflicting;
+    }
+
+    /** The file's name, with ASCII digits. */
+    private static String nameOf(Path file) {
+        String name = file.getFileName().toString();
+        if (name.charAt(0) < 128 || !name.contains(".seg")) {
+            return name;
+        }
+        // A URI has the name's bytes even if the character set of this process cannot decode them.
+        String path = file.toUri().getPath();
+        return DIGIT.matcher(path.substring(path.lastIndexOf('/') + 1))
+                .replaceAll(
+                        digit -> Integer.toString(Character.digit(digit.group().codePointAt(0), 10)));
     }
 
     /** All segments by first offset, after cleaning up any interrupted salvage or compaction. */
@@ -166,9 +202,9 @@ public final class PartitionDirectory {
     }
 
     public Path quarantine(Path damaged, long millis) {
-        Path aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis);
+        Path aside = damaged.resolveSibling(nameOf(damaged) + CORRUPT + millis);
         for (int i = 1; Files.exists(aside); i++) {
-            aside = damaged.resolveSibling(damaged.getFileName() + CORRUPT + millis + "-" + i);
+            aside = damaged.resolveSibling(nameOf(damaged) + CORRUPT + millis + "-" + i);
         }
         move(damaged, aside);
         return aside;
@@ -260,7 +296,7 @@ public final class PartitionDirectory {
     /** Sorted by name. */
     public static List<Path> list(Disk disk, Path directory, Predicate<String> wanted) {
         return DiskErrors.wrapping("cannot list", directory, () -> disk.list(directory)).stream()
-                .filter(file -> wanted.test(file.getFileName().toString()))
+                .filter(file -> wanted.test(nameOf(file)))
                 .toList();
     }
 }

@@ -85,6 +85,9 @@ final class PartitionRecovery {
 
     /** Reads the checkpoints of the settled store and of the journals. */
     SettledStore.State settled(SettledStore store, SharedJournals.@Nullable Share share) {
+        for (Path conflicting : directory.renameLocalizedSegments()) {
+            quarantine("segment " + conflicting + " has the offset of another segment", conflicting);
+        }
         directory.syncLeftovers();
         JournalContent journal = readJournals(share);
         SettledStore.State state;

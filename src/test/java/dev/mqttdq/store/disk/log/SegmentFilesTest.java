@@ -13,6 +13,9 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.partition.PartitionQueues;
 import dev.mqttdq.store.record.BlockBuilder;
 import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -25,6 +28,8 @@ import org.h2.mvstore.DataUtils;
 import org.h2.mvstore.MVStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SegmentFilesTest {
 
@@ -43,6 +48,51 @@ class SegmentFilesTest {
         for (Path segment : segments()) {
             assertThat(Files.size(segment)).isLessThanOrEqualTo(MEGABYTE + MEGABYTE / 8);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {'\u0660', '\u06f0', '\u09e6'})
+    void opensSegmentsThatAreNamedWithArabicPersianOrBengaliDigits(char zero) throws IOException {
+        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+            append(queue, 2_500);
+        }
+        List<Path> ascii = segments();
+        for (Path segment : ascii) {
+            Files.move(segment, localized(segment, zero));
+        }
+
+        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+            assertThat(queue.queue.snapshot().problem()).isNull();
+            assertThat(queue.take(2_500))
+                    .extracting(StoredMessage::offset)
+                    .hasSize(2_500)
+                    .isSorted();
+        }
+        assertThat(segments()).containsAll(ascii);
+    }
+
+    @Test
+    void aLocalizedSegmentNeverOverwritesAnother() throws IOException {
+        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+            append(queue, 2_500);
+        }
+        Files.writeString(localized(segments().get(0), '\u0660'), "other content");
+
+        try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
+            assertThat(queue.queue.snapshot().problem())
+                    .contains("has the offset of another segment; the file is kept");
+            assertThat(queue.take(2_500)).hasSize(2_500);
+        }
+    }
+
+    private static Path localized(Path segment, char zero) {
+        StringBuilder name = new StringBuilder();
+        segment.getFileName()
+                .toString()
+                .chars()
+                .forEach(c -> name.appendCodePoint(Character.isDigit(c) ? zero + c - '0' : c));
+        return Path.of(
+                URI.create(segment.getParent().toUri() + URLEncoder.encode(name.toString(), StandardCharsets.UTF_8)));
     }
 
     @Test
