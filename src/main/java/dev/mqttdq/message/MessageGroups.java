@@ -1,5 +1,7 @@
 package dev.mqttdq.message;
 
+import java.util.List;
+
 /** A message's group is the first levels of its topic. */
 public final class MessageGroups {
 
@@ -15,5 +17,11 @@ public final class MessageGroups {
             }
         }
         return topic.substring(0, end);
+    }
+
+    /** The number of levels up to the filter's only {@code +}; 0 if it has none, or several. */
+    public static int levelsToWildcard(String filter) {
+        List<String> levels = List.of(filter.split("/", -1));
+        return levels.indexOf("+") == levels.lastIndexOf("+") ? levels.indexOf("+") + 1 : 0;
     }
 }

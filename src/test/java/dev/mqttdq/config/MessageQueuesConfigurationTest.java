@@ -420,6 +420,7 @@ class MessageQueuesConfigurationTest {
                 lastValue,
                 KeyExpression.parse("message.topic"),
                 null,
+                null,
                 0,
                 Duration.ofDays(7),
                 DispatchStrategy.RANDOM,
@@ -436,6 +437,7 @@ class MessageQueuesConfigurationTest {
                 null,
                 false,
                 64 << 20,
+                null,
                 null,
                 null);
     }

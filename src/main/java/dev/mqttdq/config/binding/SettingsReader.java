@@ -155,7 +155,7 @@ public final class SettingsReader {
             if (isRule && Boolean.TRUE.equals(values.get("allow"))) {
                 allowRuleKeys.add(place);
             }
-            Object raw = V2Defaults.covers(setting) ? writtenOrImplied(setting, tree, values, place) : tree.get(key);
+            Object raw = writtenOrImplied(setting, tree, values, place);
             Object value = switch (setting.form()) {
                 case ITEMS -> items(setting, SettingsTree.map(raw), place);
                 case LIST -> list(setting, raw, place);
@@ -226,6 +226,10 @@ public final class SettingsReader {
         Object raw = tree.get(setting.key());
         if (raw != null && !raw.equals("")) {
             return raw;
+        }
+        if (!V2Defaults.covers(setting)) {
+            String forDevices = DeviceDefaults.of(setting, values);
+            return forDevices == null ? raw : forDevices;
         }
         implied.add(place);
         String byDefault =

@@ -24,8 +24,12 @@ import org.springframework.boot.context.properties.bind.Name;
  *     default is {@code message.from}.
  * @param priorityExpression Expression for a message's priority, 0 to 9. Higher priorities are dispatched first. The
  *     default priority is 0.
+ * @param consumers Who consumes the queue: {@code workers}, which share its messages, or {@code devices}, each of which
+ *     reads its own group. {@code devices} changes the defaults of {@code group_levels}, {@code ack_timeout} and
+ *     {@code max_deliveries}.
  * @param groupLevels Number of leading topic levels that form a message's group. One message per group is in flight at
- *     a time. 0 disables groups.
+ *     a time. 0 disables groups. With {@code consumers = devices}, the default is the level of the filter's only
+ *     {@code +}.
  * @param retention Messages older than this are dropped.
  * @param dispatchStrategy How to choose among consumers with free capacity.
  * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
@@ -40,14 +44,17 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param redispatchInterval Delay before a rejected message is retried if no other consumer is available. Doubles up to
  *     30 s.
  * @param ackTimeout Time for one message, from when it is its consumer's oldest. It is then redelivered. 0 disables the
- *     timeout.
+ *     timeout. With {@code consumers = devices}, the default is 60 s, and a timeout closes the connection.
  * @param unsubscribeGrace Time for which a consumer that has unsubscribed may still acknowledge its messages.
- * @param maxDeliveries Failed attempts before a message is dead-lettered. -1 means unlimited.
+ * @param maxDeliveries Failed attempts before a message is dead-lettered. -1 means unlimited. With
+ *     {@code consumers = devices}, the default is 10.
  * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this
  *     queue.
  * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are
  *     dead-lettered.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
+ *     or why it was dropped.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
  * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. Unset:
  *     {@code local}, by default {@code localhost:1883}. A queue that is created at runtime gets {@code listener} if
@@ -64,6 +71,7 @@ public record MessageQueueSettings(
         @Name("is_lastvalue") @DefaultValue("true") boolean lastValue,
         @DefaultValue("message.topic") @Nullable KeyExpression keyExpression,
         @Nullable KeyExpression priorityExpression,
+        @Nullable ConsumerType consumers,
         @Quiet @DefaultValue("0") @Min(0) @Max(128) int groupLevels,
 
         @Name("data_retention_period") @DefaultValue("7d") @Min(1)
@@ -100,9 +108,18 @@ public record MessageQueueSettings(
         @DefaultValue("64MB") @Min(0) long deadLetterBytes,
 
         @Pattern(regexp = NAME_PATTERN, message = NAME_RULE) @Nullable
+        String outcomeQueue,
+
+        @Pattern(regexp = NAME_PATTERN, message = NAME_RULE) @Nullable
         String renamedFrom,
 
         @Nullable String source) {
+
+    /** Who consumes a queue. */
+    public enum ConsumerType {
+        WORKERS,
+        DEVICES
+    }
 
     /** How to choose the next subscriber among those with free capacity. */
     public enum DispatchStrategy {
@@ -147,6 +164,10 @@ public record MessageQueueSettings(
         return key == null
                 ? this
                 : Records.copy(MessageQueueSettings.class, this, Map.of("lastValue", true, "keyExpression", key));
+    }
+
+    public boolean servesDevices() {
+        return consumers == ConsumerType.DEVICES;
     }
 
     public boolean hasGroups() {

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,8 @@ public final class MessageQueueReader {
 
     /** Settings that keep their value when an update omits them. */
     private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from", "source");
+
+    private static final List<String> WITH_DEVICE_DEFAULT = List.of("ack_timeout", "max_deliveries");
 
     private static final Settings<Options> OPTIONS = new Settings<>(Options.class);
 
@@ -81,8 +84,20 @@ public final class MessageQueueReader {
         }
         Map<String, Object> values = queue(EffectiveConfiguration.queue(present, Map.of()), findings);
         values.keySet().retainAll(staying);
+        if (!present.servesDevices()) {
+            // Unchanged defaults must not override those of consumers = devices.
+            values.entrySet()
+                    .removeIf(entry -> WITH_DEVICE_DEFAULT.contains(entry.getKey())
+                            && isDefault(entry.getKey(), entry.getValue()));
+        }
         values.putAll(queue(tree, findings));
         return read(present.name(), values, new SettingsReader(findings, configured), findings);
+    }
+
+    private static boolean isDefault(String key, Object value) {
+        return Objects.requireNonNull(Settings.QUEUE.byKey().get(key))
+                .byDefault()
+                .equals(value.toString());
     }
 
     /**

@@ -104,6 +104,15 @@ public final class SourceRules {
                     "priority_expression",
                     "cannot be set with group_levels, because a priority would break the order of a group; use a second queue for urgent messages");
         }
+        if (queue.servesDevices() && queue.name().isEmpty()) {
+            broken.put(
+                    "consumers",
+                    "cannot be devices for auto-created queues, whose subscriber reads the whole queue; declare one queue for all devices");
+        } else if (queue.servesDevices() && !queue.hasGroups()) {
+            broken.put(
+                    "group_levels",
+                    "must be at least 1 with consumers = devices, and has a default only if topic_filter has exactly one +; set it to the number of topic levels that name a device");
+        }
         if (!queue.waitsWhenFull()) {
             return broken;
         }

@@ -49,7 +49,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class RegistryFile {
 
     /** The lowest version that holds the content is written, so that older instances can read as much as possible. */
-    private static final int VERSION = 3;
+    private static final int VERSION = 4;
+
+    /** The first version with a file of additions. */
+    private static final int ADDITIONS_VERSION = 3;
 
     /** Up to this many queues, the main file is cheap enough to rewrite for each new one. */
     private static final int SMALL_QUEUES = 100;
@@ -230,7 +233,10 @@ final class RegistryFile {
             write(next);
             return;
         }
-        catalog.write(additionsKey, encode(VERSION, null, all), Catalog.Durability.DURABLE);
+        catalog.write(
+                additionsKey,
+                encode(Math.max(ADDITIONS_VERSION, versionOf(next)), null, all),
+                Catalog.Durability.DURABLE);
         additions = all;
         stored = next;
     }
@@ -296,6 +302,9 @@ final class RegistryFile {
     }
 
     private static int versionOf(MessageQueueSettings queue) {
+        if (queue.consumers() != null || queue.outcomeQueue() != null) {
+            return 4;
+        }
         if (queue.hasGroups()
                 || queue.maxGroupMessages() < Long.MAX_VALUE
                 || queue.waitsWhenFull()

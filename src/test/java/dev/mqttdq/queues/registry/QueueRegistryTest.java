@@ -339,10 +339,10 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         open().create(queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 4"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 5"));
 
-        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 4", "registry.json");
-        assertThat(file()).content().contains("\"version\" : 4");
+        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 5", "registry.json");
+        assertThat(file()).content().contains("\"version\" : 5");
     }
 
     @Test
@@ -362,6 +362,21 @@ class QueueRegistryTest {
         assertThat(file()).content().contains("\"version\" : 3");
         registry.delete("jobs");
         assertThat(file()).content().contains("\"version\" : 1").doesNotContain("group", "when_full", "grace");
+    }
+
+    @Test
+    void version4HoldsConsumersAndOutcomesAndIsWrittenOnlyForThem() throws Exception {
+        Files.copy(Path.of("src/test/upgrade/queue-registry-4.json"), file());
+        QueueRegistry registry = open();
+        MessageQueueSettings commands = registry.find("commands").orElseThrow().settings();
+        assertThat(commands.servesDevices()).isTrue();
+        assertThat(commands.outcomeQueue()).isEqualTo("results");
+
+        registry.create(queue("a", "t"));
+        assertThat(file()).content().contains("\"version\" : 4");
+        assertThat(open().find("commands").orElseThrow().settings()).isEqualTo(commands);
+        registry.delete("commands");
+        assertThat(file()).content().contains("\"version\" : 1").doesNotContain("consumers", "outcome");
     }
 
     @Test
