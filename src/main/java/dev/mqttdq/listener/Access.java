@@ -85,6 +85,10 @@ final class Access {
         }
     }
 
+    Listener settings() {
+        return settings;
+    }
+
     Duration maxSessionExpiry() {
         return settings.maxSessionExpiry();
     }
@@ -101,7 +105,7 @@ final class Access {
 
     /** Whether a client with this user name is anonymous. Some firmware always sends credentials. */
     boolean ignoresCredentials(String username) {
-        return admitsAnonymous() && settings.users().isEmpty() && !ClientName.isInstance(username);
+        return admitsAnonymous() && !settings.hasUsers() && !ClientName.isInstance(username);
     }
 
     /**

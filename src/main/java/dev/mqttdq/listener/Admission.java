@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.PendingConnections;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -8,6 +9,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -40,6 +42,7 @@ final class Admission {
     private static final int WAITING_PER_ACTIVE = 4;
 
     private final Limits limits;
+    private final ConnectionLimit connectionLimit;
     private final ListenerReports reports;
     private final IntSupplier passwordBacklog;
     private final PendingConnections active = new PendingConnections();
@@ -61,42 +64,68 @@ final class Admission {
     private int skippedPolls;
 
     /** @param passwordBacklog the number of queued password checks */
-    Admission(Limits limits, ListenerReports reports, MeterRegistry meters, IntSupplier passwordBacklog) {
+    Admission(
+            Limits limits,
+            ConnectionLimit connectionLimit,
+            ListenerReports reports,
+            MeterRegistry meters,
+            IntSupplier passwordBacklog) {
         this.limits = limits;
+        this.connectionLimit = connectionLimit;
         this.reports = reports;
         this.passwordBacklog = passwordBacklog;
         handshakes.allowCoreThreadTimeOut(true);
         Gauge.builder("mqtt_dq_listener_connections", all, ChannelGroup::size)
                 .description("Client connections, including unauthenticated ones")
                 .register(meters);
+        Gauge.builder("mqtt_dq_listener_max_connections", connectionLimit, ConnectionLimit::connections)
+                .description("Current connection limit of the listener")
+                .register(meters);
+    }
+
+    /** Any thread may call. */
+    boolean hasFreeDescriptor() {
+        return all.size() < connectionLimit.descriptors();
     }
 
     /** Whether a new connection is accepted. It counts as unauthenticated until {@link #loginEnded}. */
     boolean admit(Channel channel) {
-        if (all.size() >= limits.connections()) {
-            PendingConnections larger = waiting.size() > active.size() ? waiting : active;
-            if (larger.size() == 0) {
-                return false;
-            }
-            evictFrom(larger);
+        if (all.size() >= connectionLimit.connections() && !makeRoom()) {
+            return false;
         }
         add(channel, active, limits.unauthenticated());
         all.add(channel);
         return true;
     }
 
+    private boolean makeRoom() {
+        PendingConnections larger = waiting.size() > active.size() ? waiting : active;
+        // Unauthenticated connections alone must not degrade the status.
+        if (waiting.size() + active.size() > all.size() / 2) {
+            reports.evicted(evictFrom(larger));
+            return true;
+        }
+        reports.refusedConnection(connectionLimit.refused());
+        if (larger.size() == 0) {
+            return false;
+        }
+        evictFrom(larger);
+        return true;
+    }
+
     private void add(Channel channel, PendingConnections pending, int limit) {
         if (pending.size() >= limit) {
-            evictFrom(pending);
+            reports.evicted(evictFrom(pending));
         }
         pending.add(channel);
     }
 
-    private void evictFrom(PendingConnections pending) {
+    private SocketAddress evictFrom(PendingConnections pending) {
         Channel oldest = pending.oldestOfBusiestNetwork();
         loginEnded(oldest);
-        reports.refusedConnection(oldest.remoteAddress());
+        SocketAddress address = oldest.remoteAddress();
         oldest.close();
+        return address;
     }
 
     /** Starts the expensive part of a login now or later, but not after the connection has closed. */
@@ -125,6 +154,11 @@ final class Admission {
         polling = false;
         schedulePoll(loop);
         skippedPolls++;
+        startWaiting();
+    }
+
+    /** Call it after each password check too. Polling alone would limit fast hashes to a few hundred a second. */
+    void startWaiting() {
         for (int free = freePermits(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
             skippedPolls = 0;
             Channel next = waiting.newestOfQuietestNetwork();
@@ -150,6 +184,10 @@ final class Admission {
 
     /** Whether an anonymous client is accepted. It counts until its connection is closed. */
     boolean admitAnonymous(Channel channel) {
-        return anonymous.size() < limits.anonymous() && anonymous.add(channel);
+        if (anonymous.size() >= connectionLimit.anonymous()) {
+            reports.refusedConnection(connectionLimit.refusedAnonymous());
+            return false;
+        }
+        return anonymous.add(channel);
     }
 }

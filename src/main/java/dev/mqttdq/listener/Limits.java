@@ -4,11 +4,9 @@ import dev.mqttdq.login.PasswordAuthenticator;
 import java.time.Duration;
 
 /**
- * The resource limits for each client and for all clients together.
+ * The fixed resource limits for each client and for all clients together.
  *
- * @param connections maximum open connections; further ones are closed immediately
- * @param unauthenticated maximum unauthenticated connections among them; beyond it, the oldest are closed
- * @param anonymous maximum anonymous connections; with the unauthenticated ones, they leave a share for known users
+ * @param unauthenticated maximum unauthenticated connections; beyond it, the oldest are closed
  * @param connectDeadline timeout for the CONNECT on a port without TLS; waiting for a password check does not count
  * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
  * @param packetBytes maximum size of a received packet, in bytes, except for an authenticated client's PUBLISH
@@ -21,12 +19,10 @@ import java.time.Duration;
  *     each
  * @param stalled how long a client may read nothing, pause in a large packet, or wait for a bridge or queue to run
  * @param refusalDelay delay before a failed authentication is reported
- * @param farewell timeout from the last packet until the socket is closed, whether or not the client has read it
+ * @param closeTimeout from the last packet until the socket is closed, whether or not the client has read it
  */
 public record Limits(
-        int connections,
         int unauthenticated,
-        int anonymous,
         Duration connectDeadline,
         Duration keepAlive,
         int packetBytes,
@@ -38,17 +34,12 @@ public record Limits(
         long allUnsentBytes,
         Duration stalled,
         Duration refusalDelay,
-        Duration farewell) {
+        Duration closeTimeout) {
 
     private static final int KIB = 1024;
 
-    /**
-     * These limits allow about 450 MB in total, and only under attack: 12,000 incomplete packets plus the unsent bytes.
-     */
     public static final Limits DEFAULT = new Limits(
-            12_000,
             1000,
-            10_000,
             Duration.ofSeconds(10),
             Duration.ofMinutes(10),
             16 * KIB,

@@ -1,15 +1,19 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.reload.MqttDqProperties;
+import dev.mqttdq.config.validation.CapacityRules;
 import dev.mqttdq.config.validation.ListenerResources;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.catalog.Catalog;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -33,12 +37,18 @@ class ListenerConfiguration {
             Network network,
             QueueRegistry registry,
             Instances instances,
+            Relays relays,
             Flows flows,
             Catalog catalog,
             Certificates certificates,
             Environment environment) {
         Routing routing = new ConfiguredRouting(
                 properties::current, registry, flows.listenerSources(), instances, network, nanoTime);
+        ConnectionLimit.Resources resources = new ConnectionLimit.Resources(
+                MemoryBudget.OF_PROCESS.heapBytes(),
+                () -> CapacityRules.clientDescriptors(
+                        properties.current(), registry.all().size()),
+                relays::sockets);
         QueueListener listener = new QueueListener(
                 subscriptions,
                 () -> properties.getQueues().listener(),
@@ -50,9 +60,11 @@ class ListenerConfiguration {
                         nanoTime,
                         routing,
                         () -> PacketIds.nextRange(catalog, network.random()),
-                        Limits.DEFAULT),
+                        Limits.DEFAULT,
+                        resources),
                 settings -> ListenerResources.conflicts(settings, environment));
         properties.addListener(listener);
+        relays.connectOnlyIf(listener::hasFreeDescriptor);
         certificates.watchListener(listener::certificates);
         queues.whenChanged(listener::refresh);
         return listener;

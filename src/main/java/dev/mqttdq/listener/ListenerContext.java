@@ -5,7 +5,9 @@ import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.publish.SharedBatches;
 import dev.mqttdq.listener.transport.ClientCertificates;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.ExpiringDevices;
+import dev.mqttdq.listener.transport.IncompletePackets;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -30,7 +32,9 @@ record ListenerContext(
         PasswordAuthenticator logins,
         ClientCertificates certificates,
         ExpiringDevices expiring,
+        ConnectionLimit connectionLimit,
         Admission admission,
+        IncompletePackets incomplete,
         UnsentBytes unsent,
         ListenerReports reports,
         ClientReports clients,
@@ -59,7 +63,14 @@ record ListenerContext(
                 environment.nanoTime(),
                 limits.refusalDelay());
         Routing routing = environment.routing();
-        Sessions sessions = new Sessions(limits.connections(), random);
+        ConnectionLimit connectionLimit =
+                new ConnectionLimit(() -> access.get().settings(), environment.resources(), environment.nanoTime());
+        IncompletePackets incomplete = new IncompletePackets(
+                environment.resources().heapBytes() / 4,
+                channel -> reports.violation(
+                        channel.remoteAddress(),
+                        "incomplete packets have used up their memory, and this one was the oldest"));
+        Sessions sessions = new Sessions(connectionLimit::sessions, random);
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
         PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
         routing.sources().beforeDrain(publishers::closeForDrain);
@@ -68,8 +79,10 @@ record ListenerContext(
                 access,
                 logins,
                 new ClientCertificates(),
-                new ExpiringDevices(InstantSource.system(), limits.connections()),
-                new Admission(limits, reports, environment.meters(), logins::backlog),
+                new ExpiringDevices(InstantSource.system(), connectionLimit::sessions),
+                connectionLimit,
+                new Admission(limits, connectionLimit, reports, environment.meters(), logins::backlog),
+                incomplete,
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,
                 new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime()),
@@ -90,12 +103,12 @@ record ListenerContext(
     /**
      * Closes a connection gracefully after a last packet. An immediate close with unread input would reset the
      * connection and discard that packet. The handler must ignore whatever the client still sends. The connection is
-     * closed when the client closes it, or after {@link Limits#farewell}.
+     * closed when the client closes it, or after {@link Limits#closeTimeout}.
      */
     @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
     void end(Channel channel, Object last) {
         Future<?> end = channel.eventLoop()
-                .schedule(() -> channel.close(), limits.farewell().toMillis(), TimeUnit.MILLISECONDS);
+                .schedule(() -> channel.close(), limits.closeTimeout().toMillis(), TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(closed -> end.cancel(false));
         channel.writeAndFlush(last).addListener(written -> {
             SslHandler tls = channel.pipeline().get(SslHandler.class);

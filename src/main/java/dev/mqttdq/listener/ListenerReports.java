@@ -75,9 +75,14 @@ final class ListenerReports {
         return warnings.computeIfAbsent(line, first -> new RepeatedWarning(nanoTime));
     }
 
-    void refusedConnection(SocketAddress from) {
+    void refusedConnection(String event) {
         refusedConnections.increment();
-        warn("connection limit reached; closed %s", from);
+        repeated("limit").warn(suppressed -> log.warn("Listener: {}{}", event, RepeatedWarning.suppressed(suppressed)));
+    }
+
+    void evicted(SocketAddress from) {
+        refusedConnections.increment();
+        warn("connection limit reached for pending logins; closed %s", from);
     }
 
     /**

@@ -144,13 +144,13 @@ final class ListenerSocket {
             return;
         }
         if (!context.admission().admit(channel)) {
-            context.reports().refusedConnection(channel.remoteAddress());
+
             channel.close();
             return;
         }
         int maxUnsent = context.limits().unsentBytes();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(maxUnsent / 2, maxUnsent));
-        PacketFramer framer = new PacketFramer(context.limits().packetBytes());
+        PacketFramer framer = new PacketFramer(context.limits().packetBytes(), context.incomplete());
         ChannelPipeline pipeline = channel.pipeline().addLast(framer.readBlocker(), ProxyHeaderCheck.INSTANCE);
         Duration timeout = tls == null
                 ? context.limits().connectDeadline()
@@ -194,7 +194,7 @@ final class ListenerSocket {
         server.eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
     }
 
-    /** Closes all connections, with a reason code for MQTT 5 clients. Waits no longer than {@link Limits#farewell}. */
+    /** Closes all connections, with a reason code for MQTT 5 clients. Waits at most {@link Limits#closeTimeout}. */
     void close(Disconnect reason) {
         unbind();
         disconnect(protocol, reason);
@@ -212,7 +212,7 @@ final class ListenerSocket {
                         .forEach(client -> client.disconnect(reason)));
         connections
                 .newCloseFuture()
-                .awaitUninterruptibly(context.limits().farewell().toMillis());
+                .awaitUninterruptibly(context.limits().closeTimeout().toMillis());
         connections.close().awaitUninterruptibly();
     }
 }

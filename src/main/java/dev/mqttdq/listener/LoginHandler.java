@@ -226,6 +226,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void answered(ConnectRequest request, @Nullable Secret hash, Outcome outcome) {
+        context.admission().startWaiting();
         if (over || !channel.isActive()) {
             return;
         }

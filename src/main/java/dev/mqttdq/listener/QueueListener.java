@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.settings.BridgeSettings;
@@ -15,6 +16,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
@@ -71,7 +73,8 @@ import org.springframework.core.annotation.Order;
  * sessions; {@code queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes.
  * Thread-safe.
  */
-public final class QueueListener implements SmartLifecycle, DataPath, ConfigurationListener, AutoCloseable {
+public final class QueueListener
+        implements SmartLifecycle, DataPath, ConfigurationListener, RuntimeWarnings, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
@@ -107,7 +110,8 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
             LongSupplier nanoTime,
             Routing routing,
             IntSupplier packetIdRange,
-            Limits limits) {}
+            Limits limits,
+            ConnectionLimit.Resources resources) {}
 
     /**
      * @param settings supplies the current settings; call {@link #refresh} after a change
@@ -241,6 +245,20 @@ public final class QueueListener implements SmartLifecycle, DataPath, Configurat
         return !name.isInstance()
                 && CompletableFuture.supplyAsync(() -> context.sessions().disconnect(name), ioThread)
                         .join();
+    }
+
+    boolean hasFreeDescriptor() {
+        return context.admission().hasFreeDescriptor();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return context.connectionLimit().warning().stream().toList();
+    }
+
+    @Override
+    public boolean degradesStatus() {
+        return context.connectionLimit().warning().isPresent();
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */

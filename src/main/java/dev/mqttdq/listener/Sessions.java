@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ final class Sessions {
     /** Clients with a clean session are remembered too, but cannot evict those that rely on theirs. */
     private static final int MAX_ENDED = 1_000;
 
-    private final int maxOffline;
+    private final IntSupplier maxOffline;
     private final RandomGenerator random;
     private final Map<ClientName, Session> all = new LinkedHashMap<>();
 
@@ -33,7 +34,7 @@ final class Sessions {
 
     private volatile int packetIdRange;
 
-    Sessions(int maxOffline, RandomGenerator random) {
+    Sessions(IntSupplier maxOffline, RandomGenerator random) {
         this.maxOffline = maxOffline;
         this.random = random;
     }
@@ -72,7 +73,7 @@ final class Sessions {
         boolean keep = needed || session.publishes().unstored() > 0;
         Set<Session> group = keep ? offline : ended;
         group.add(session);
-        if (group.size() > (keep ? maxOffline : MAX_ENDED)) {
+        if (group.size() > (keep ? maxOffline.getAsInt() : MAX_ENDED)) {
             Session oldest = group.iterator().next();
             group.remove(oldest);
             all.remove(oldest.name());

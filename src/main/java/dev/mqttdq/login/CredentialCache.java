@@ -15,11 +15,16 @@ final class CredentialCache {
 
     static final Duration MEMORY = Duration.ofMinutes(30);
 
+    /** A sweep visits all users, so one at each login would make the reconnect of a fleet quadratic. */
+    private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(1);
+
     private final LongSupplier nanoTime;
     private final Map<String, Right> users = new HashMap<>();
+    private long sweptAtNanos;
 
     CredentialCache(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
+        sweptAtNanos = nanoTime.getAsLong();
     }
 
     private static final class Right {
@@ -47,7 +52,10 @@ final class CredentialCache {
     }
 
     synchronized void remember(String username, String stored, String proof) {
-        users.values().removeIf(this::isOver);
+        if (nanoTime.getAsLong() - sweptAtNanos >= SWEEP_INTERVAL.toNanos()) {
+            sweptAtNanos = nanoTime.getAsLong();
+            users.values().removeIf(this::isOver);
+        }
         Right old = users.get(username);
         Right right = old != null && old.proof.equals(proof)
                 ? old

@@ -5,6 +5,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.listener.Limits;
 import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -44,6 +45,7 @@ final class Listeners {
                         System::nanoTime,
                         new FakeRouting(),
                         () -> 1,
-                        Limits.DEFAULT));
+                        Limits.DEFAULT,
+                        ConnectionLimit.Resources.HEAP_ONLY));
     }
 }

@@ -7,6 +7,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -44,7 +45,8 @@ class DeliveryWindowTest {
                     () -> 0,
                     new FakeRouting(),
                     () -> 0,
-                    Limits.DEFAULT),
+                    Limits.DEFAULT,
+                    ConnectionLimit.Resources.HEAP_ONLY),
             loop,
             new Random(1),
             1 << 20);

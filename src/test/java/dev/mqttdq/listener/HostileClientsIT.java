@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -56,9 +57,7 @@ class HostileClientsIT {
 
     private static Limits limits(Duration connectDeadline, Duration stalled) {
         return new Limits(
-                200,
                 50,
-                200,
                 connectDeadline,
                 Duration.ofMinutes(10),
                 16 * 1024,
@@ -257,7 +256,9 @@ class HostileClientsIT {
 
     @Test
     void closesConnectionsAboveTheLimit() {
-        List<WireClient> clients = IntStream.range(1, LIMITS.connections())
+        fixture.set("users", Map.of());
+        fixture.set("maxConnections", 200);
+        List<WireClient> clients = IntStream.range(1, 200)
                 .mapToObj(i -> WireClient.mqtt5(fixture.port(), "c" + i))
                 .toList();
         try (WireClient oneMore = WireClient.open(fixture.port())) {

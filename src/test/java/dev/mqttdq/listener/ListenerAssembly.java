@@ -6,6 +6,7 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
@@ -41,7 +42,8 @@ public final class ListenerAssembly {
                 loop::nanoTime,
                 routing,
                 () -> PacketIds.nextRange(catalog, network.random()),
-                Limits.DEFAULT);
+                Limits.DEFAULT,
+                ConnectionLimit.Resources.HEAP_ONLY);
         context = ListenerContext.of(
                 queues.subscriptions(), () -> access, environment, loop, network.random(), publishBytes);
         context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());

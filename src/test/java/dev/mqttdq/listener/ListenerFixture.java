@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -48,7 +50,8 @@ final class ListenerFixture implements TestBroker {
                 queues,
                 () -> this.settings,
                 () -> queuesOn,
-                new QueueListener.Environment(bundles, meters, nanoTime, routing, () -> 1, limits));
+                new QueueListener.Environment(
+                        bundles, meters, nanoTime, routing, () -> 1, limits, ConnectionLimit.Resources.HEAP_ONLY));
     }
 
     /** Listening on return. */
@@ -112,6 +115,10 @@ final class ListenerFixture implements TestBroker {
     void change(UnaryOperator<Listener> change) {
         settings = change.apply(settings);
         listener.refresh();
+    }
+
+    void set(String component, Object value) {
+        change(present -> Records.copy(Listener.class, present, Map.of(component, value)));
     }
 
     void switchQueues(boolean on) {

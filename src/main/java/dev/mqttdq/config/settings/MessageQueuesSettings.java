@@ -1,6 +1,8 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.message.TopicFilter;
 import jakarta.validation.constraints.Max;
@@ -115,6 +117,8 @@ public record MessageQueuesSettings(
      * @param allowAnonymous Whether clients can connect without a user name. If there are no users, a client that
      *     sends one is anonymous too. ACL rules still apply.
      * @param maxSessionExpiry Maximum time for which a disconnected client keeps its subscriptions.
+     * @param maxConnections Maximum number of connections, including the relays of peers. {@code auto} follows the heap
+     *     size. The file descriptor limit caps both.
      * @param users The user's password hash, such as {@code {bcrypt}$2a$10$…}, or {@code $6$…} or {@code $7$…} from
      *     {@code mosquitto_passwd}.
      * @param rules the ACL rules in order; the first match decides, and the default is to deny
@@ -127,6 +131,10 @@ public record MessageQueuesSettings(
             ListenerSsl ssl,
             @DefaultValue("false") boolean allowAnonymous,
             @DefaultValue("1h") @Min(0) Duration maxSessionExpiry,
+
+            @Quiet @Auto @DefaultValue("auto") @Min(1) @Max(10_000_000)
+            int maxConnections,
+
             Map<
                             @Pattern(regexp = "[^\\u0000]+", message = "names must not be empty") String,
                             @Pattern(
@@ -166,6 +174,7 @@ public record MessageQueuesSettings(
                     ListenerSsl.ofBundle(sslBundle),
                     allowAnonymous,
                     maxSessionExpiry,
+                    0,
                     users,
                     rules);
         }
@@ -185,6 +194,10 @@ public record MessageQueuesSettings(
                 all.add(new Endpoint(KEY + ".ws_port", address, wsPort, ssl.isEnabled(), true));
             }
             return all;
+        }
+
+        public boolean hasUsers() {
+            return !users.isEmpty();
         }
 
         /** Whether some port accepts clients without a certificate. */

@@ -31,16 +31,42 @@ public final class CapacityRules {
     /** For the JVM, the HTTP ports and open segments. */
     private static final long RESERVED_DESCRIPTORS = 256;
 
+    /** Enough for both HTTP ports under overload. */
+    private static final long MAX_RESERVED_DESCRIPTORS = 2_048;
+
     private static final String USE_GROUPS = "serve many devices from one queue with group_levels";
 
     private CapacityRules() {}
 
     /** Why this process cannot hold this many queues beside its bridges; empty if it can. */
     public static Optional<String> queueProblem(Configuration configuration, int queues) {
-        long descriptors = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+        return queueProblem(configuration, queues, MemoryBudget.OF_PROCESS, descriptorLimit());
+    }
+
+    /** Negative if there is none. */
+    private static long descriptorLimit() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? unix.getMaxFileDescriptorCount()
                 : -1;
-        return queueProblem(configuration, queues, MemoryBudget.OF_PROCESS, descriptors);
+    }
+
+    /** The file descriptors that the store, the brokers and HTTP leave for the listener's connections and relays. */
+    public static long clientDescriptors(Configuration configuration, int queues) {
+        long limit = descriptorLimit();
+        return limit < 0 ? Integer.MAX_VALUE : clientDescriptors(configuration, queues, limit);
+    }
+
+    static long clientDescriptors(Configuration configuration, int queues, long limit) {
+        long reserve = Math.max(RESERVED_DESCRIPTORS, Math.min(limit / 16, MAX_RESERVED_DESCRIPTORS));
+        long queuesWithoutConsumers = queues * (QUEUE_DESCRIPTORS - 1);
+        // Idle bridges use less than the estimate, which therefore must not close the listener.
+        return Math.max(limit / 4, limit - reserve - bridgeDescriptors(configuration) - queuesWithoutConsumers);
+    }
+
+    private static long bridgeDescriptors(Configuration configuration) {
+        return enabledBridges(configuration)
+                .mapToLong(bridge -> 2L * bridge.bufferPoolSize() + bridge.poolSize() + 1)
+                .sum();
     }
 
     /** @param descriptorLimit negative if there is none */
@@ -52,7 +78,7 @@ public final class CapacityRules {
         long connections = enabledBridges(configuration)
                 .mapToLong(bridge -> bridge.poolSize() + 1L)
                 .sum();
-        long descriptors = RESERVED_DESCRIPTORS + 2 * partitions + connections + queues * QUEUE_DESCRIPTORS;
+        long descriptors = RESERVED_DESCRIPTORS + bridgeDescriptors(configuration) + queues * QUEUE_DESCRIPTORS;
         if (descriptorLimit >= 0 && descriptors > descriptorLimit) {
             return Optional.of(String.format(
                     Locale.ROOT,

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Warns of the connected devices whose certificates expire soon. Thread-safe. */
@@ -23,7 +24,7 @@ public final class ExpiringDevices {
     private static final Duration RETENTION = Duration.ofHours(1);
 
     private final InstantSource clock;
-    private final int maxDevices;
+    private final IntSupplier maxDevices;
 
     /** The devices are kept by user name, so that a renewed certificate replaces its predecessor. */
     private final Map<String, Device> devices = new HashMap<>();
@@ -44,7 +45,7 @@ public final class ExpiringDevices {
         }
     }
 
-    public ExpiringDevices(InstantSource clock, int maxDevices) {
+    public ExpiringDevices(InstantSource clock, IntSupplier maxDevices) {
         this.clock = clock;
         this.maxDevices = maxDevices;
     }
@@ -55,7 +56,7 @@ public final class ExpiringDevices {
         Device known = devices.get(username);
         Device device = known != null && known.expiry.equals(expiry) ? known : new Device(expiry);
         device.connections++;
-        if (known != null || devices.size() < maxDevices) {
+        if (known != null || devices.size() < maxDevices.getAsInt()) {
             devices.put(username, device);
         }
         return () -> disconnected(device);

@@ -43,6 +43,7 @@ public final class PacketFramer extends ByteToMessageDecoder {
     private static final int CHUNK_BYTES = 16 << 10;
 
     private final int smallBytes;
+    private final IncompletePackets incomplete;
     private final PacketCheck check = new PacketCheck();
     private @Nullable ChannelHandlerContext context;
     private @Nullable Gate gate;
@@ -58,6 +59,9 @@ public final class PacketFramer extends ByteToMessageDecoder {
     /** The length of the unread packets whose PUBACKs have been passed on already. */
     private long scannedBytes;
 
+    /** Whether input was consumed since the last read completed. */
+    private boolean progressed;
+
     private boolean begun;
     private boolean held;
     private boolean paused;
@@ -65,7 +69,8 @@ public final class PacketFramer extends ByteToMessageDecoder {
     private boolean discarding;
 
     /** @param smallBytes the maximum Remaining Length of all packets but an authenticated client's PUBLISH */
-    public PacketFramer(int smallBytes) {
+    public PacketFramer(int smallBytes, IncompletePackets incomplete) {
+        this.incomplete = incomplete;
         this.smallBytes = smallBytes;
     }
 
@@ -234,7 +239,27 @@ public final class PacketFramer extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             out.add(MqttMessageFactory.newInvalidMessage(refused));
         }
+        progressed |= in.readerIndex() != start;
         scannedBytes = Math.max(0, scannedBytes - (in.readerIndex() - start));
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+        super.channelReadComplete(ctx);
+        // A paused client waits for us, and is not to blame for its buffer.
+        boolean awaitsRest = !paused && actualReadableBytes() > 0;
+        if (progressed || !awaitsRest) {
+            incomplete.remove(ctx.channel());
+        }
+        if (awaitsRest) {
+            incomplete.put(ctx.channel(), internalBuffer().capacity());
+        }
+        progressed = false;
+    }
+
+    @Override
+    protected void handlerRemoved0(ChannelHandlerContext ctx) {
+        incomplete.remove(ctx.channel());
     }
 
     private static boolean isType(ByteBuf in, MqttMessageType type) {

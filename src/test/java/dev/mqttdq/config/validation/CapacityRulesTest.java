@@ -25,6 +25,14 @@ class CapacityRulesTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1024, 0, 768", "1024, 300, 256", "20000, 2, 18744", "65536, 100, 63188"})
+    void clientsLeaveDescriptorsForTheStoreAndHttp(long limit, int queues, long expected) {
+        Configuration empty = ConfigurationSources.hocon("").configuration();
+
+        assertThat(CapacityRules.clientDescriptors(empty, queues, limit)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
     @CsvSource({"100000, 100000 partitions and 5 connections", "100000000, need a heap of at least 2083366 MB"})
     void aConfigurationThatCannotFitIsRejectedWithTheNumbers(int partitions, String expected) {
         assertThat(ConfigurationSources.hocon("""

@@ -146,7 +146,7 @@ class ClientCertificatesTest {
 
     @Test
     void forgetsAnExpiringDeviceAnHourAfterItsLastConnection() throws IOException {
-        ExpiringDevices devices = new ExpiringDevices(() -> now, 10);
+        ExpiringDevices devices = new ExpiringDevices(() -> now, () -> 10);
         X509Certificate expiring =
                 read(root.issueExpiringIn(HOUR, "pump-3").certificate()).get(0);
         Runnable takenOver = devices.connected("pump-3", expiring);

@@ -35,7 +35,7 @@ class FramingTest {
         EmbeddedChannel frames = new EmbeddedChannel(new WebSocket13FrameEncoder(true));
         inPieces(mqtt, random, piece -> frames.writeOutbound(new BinaryWebSocketFrame(piece)));
 
-        PacketFramer framer = new PacketFramer(16_384);
+        PacketFramer framer = new PacketFramer(16_384, new IncompletePackets(1 << 20, evicted -> {}));
         EmbeddedChannel server = new EmbeddedChannel(
                 new FrameSplitter(),
                 new WebSocket13FrameDecoder(true, false, FrameSplitter.FRAGMENT_BYTES),

@@ -19,7 +19,8 @@ class PacketCheckTest {
     private static final String NAME = "0004 4d515454 ";
     private static final String CONNECT = "10 0d " + NAME + "05 02 003c 00 0000";
 
-    private final EmbeddedChannel channel = new EmbeddedChannel(new PacketFramer(1000));
+    private final EmbeddedChannel channel =
+            new EmbeddedChannel(new PacketFramer(1000, new IncompletePackets(1 << 20, evicted -> {})));
 
     @AfterEach
     void close() {

@@ -1,0 +1,113 @@
+package dev.mqttdq.listener.transport;
+
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.value.MemoryBudget;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the listener's connection limit from the settings, the heap and the file descriptors, and explains recent
+ * refusals. A lower limit closes no connection. Thread-safe.
+ */
+public final class ConnectionLimit {
+
+    /** The fixed limit of releases before 0.10.0, which no heap size lowers. */
+    private static final int MIN_DEFAULT = 12_000;
+
+    /** Three to four times the size of an idle connection, which leaves room for messages and offline sessions. */
+    private static final int HEAP_PER_CONNECTION = 24 << 10;
+
+    private static final int HEAP_PER_TLS_CONNECTION = 48 << 10;
+    private static final int MAX_RESERVED_FOR_USERS = 2_000;
+    private static final Duration VISIBLE = Duration.ofMinutes(5);
+
+    /**
+     * @param descriptors the file descriptors for connections and relays together
+     * @param relays this instance's relays to peers
+     */
+    public record Resources(long heapBytes, LongSupplier descriptors, IntSupplier relays) {
+
+        public static final Resources HEAP_ONLY =
+                new Resources(MemoryBudget.OF_PROCESS.heapBytes(), () -> Integer.MAX_VALUE, () -> 0);
+    }
+
+    private record Refusal(String warning, int setting, long atNanos) {}
+
+    private final Supplier<Listener> settings;
+    private final Resources resources;
+    private final LongSupplier nanoTime;
+    private volatile @Nullable Refusal lastRefusal;
+
+    public ConnectionLimit(Supplier<Listener> settings, Resources resources, LongSupplier nanoTime) {
+        this.settings = settings;
+        this.resources = resources;
+        this.nanoTime = nanoTime;
+    }
+
+    public int connections() {
+        return (int) Math.min(sessions(), descriptors());
+    }
+
+    /** The limit for state that needs no socket, such as the sessions of disconnected clients. */
+    public int sessions() {
+        Listener listener = settings.get();
+        if (listener.maxConnections() > 0) {
+            return listener.maxConnections();
+        }
+        int bytesEach = listener.ssl().isEnabled() ? HEAP_PER_TLS_CONNECTION : HEAP_PER_CONNECTION;
+        return (int) Math.max(MIN_DEFAULT, resources.heapBytes / bytesEach - resources.relays.getAsInt());
+    }
+
+    /** The connections that the file descriptors allow beside the present relays. */
+    public long descriptors() {
+        return Math.max(0, resources.descriptors.getAsLong() - resources.relays.getAsInt());
+    }
+
+    /** Anonymous clients leave a share for users, if there are any. */
+    public int anonymous() {
+        Listener listener = settings.get();
+        int all = connections();
+        if (listener.hasUsers() || listener.ssl().requiresClientCertificate()) {
+            return all - Math.min(all / 6, MAX_RESERVED_FOR_USERS);
+        }
+        return all;
+    }
+
+    /** Records a refusal at {@link #connections}, and returns its description. */
+    public String refused() {
+        return record("connections at its limit of " + connections());
+    }
+
+    /** The same at the {@link #anonymous} share. */
+    public String refusedAnonymous() {
+        return record("anonymous clients at their limit of " + anonymous() + " connections");
+    }
+
+    private String record(String what) {
+        String event = "refused " + what + ". " + remedy();
+        lastRefusal = new Refusal("the listener " + event, settings.get().maxConnections(), nanoTime.getAsLong());
+        return event;
+    }
+
+    private String remedy() {
+        if (descriptors() < sessions()) {
+            return "Raise the file descriptor limit (ulimit -n, or LimitNOFILE)";
+        }
+        if (settings.get().maxConnections() > 0) {
+            return "Raise listener.max_connections";
+        }
+        return "Raise the heap size (-Xmx), or set listener.max_connections";
+    }
+
+    /** The last refusal, for five minutes or until the setting is changed. */
+    public Optional<String> warning() {
+        return Optional.ofNullable(lastRefusal)
+                .filter(refusal -> nanoTime.getAsLong() - refusal.atNanos < VISIBLE.toNanos())
+                .filter(refusal -> refusal.setting == settings.get().maxConnections())
+                .map(Refusal::warning);
+    }
+}
