@@ -136,6 +136,13 @@ queues:
     enabled: false
     # Port of the pods and the Service.
     port: 1884
+    passwordFile:
+      # Secret with the users' password file, from mosquitto_passwd. Changes need no restart.
+      secretName: ""
+      # Volume claim with that file instead, if it exceeds a Secret's 1 MiB. All replicas mount it read-only.
+      existingClaim: ""
+      # The file's key in the Secret, or its path in the volume.
+      key: passwords
     tls:
       # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables TLS.
       secretName: ""

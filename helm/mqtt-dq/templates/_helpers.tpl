@@ -51,6 +51,19 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- default (printf "%s-environment" (include "mqtt-dq.fullname" .)) .Values.secrets.environment }}
 {{- end }}
 
+{{/* The volume with the listener's password file; empty without one. */}}
+{{- define "mqtt-dq.passwordsVolume" -}}
+{{- if .Values.queues.listener.enabled }}
+{{- with .Values.queues.listener.passwordFile }}
+{{- if .secretName -}}
+- {name: listener-passwords, secret: {secretName: {{ quote .secretName }}, optional: true}}
+{{- else if .existingClaim -}}
+- {name: listener-passwords, persistentVolumeClaim: {claimName: {{ quote .existingClaim }}, readOnly: true}}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The Secret with the listener's certificate; empty without one. */}}
 {{- define "mqtt-dq.listenerTls" -}}
 {{- if .Values.queues.listener.enabled }}{{ .Values.queues.listener.tls.secretName }}{{ end }}

@@ -111,6 +111,11 @@ spec:
             {{- if and $migrate (include "mqtt-dq.kafkaTlsVolume" .) }}
             - {name: kafka-tls, mountPath: /kafka-tls, readOnly: true}
             {{- end }}
+            {{- /* A claim may be attached to the node of a running pod. */}}
+            {{- $passwords := and (.Values.queues.listener.passwordFile).secretName (include "mqtt-dq.passwordsVolume" .) }}
+            {{- if $passwords }}
+            - {name: listener-passwords, mountPath: /listener-passwords, readOnly: true}
+            {{- end }}
             {{- if include "mqtt-dq.listenerTls" . }}
             - {name: listener-tls, mountPath: /listener-tls, readOnly: true}
             {{- end }}
@@ -136,6 +141,9 @@ spec:
         {{- include "mqtt-dq.kafkaTlsVolume" . | nindent 8 }}
         {{- else }}
         - {name: data, emptyDir: {sizeLimit: 64Mi}}
+        {{- end }}
+        {{- with $passwords }}
+        {{- . | nindent 8 }}
         {{- end }}
         {{- with include "mqtt-dq.listenerTls" . }}
         - {name: listener-tls, secret: {secretName: {{ quote . }}, optional: {{ not $migrate }}}}

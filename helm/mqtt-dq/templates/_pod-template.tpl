@@ -84,6 +84,9 @@ spec:
           mountPath: /secrets
           readOnly: true
         {{- end }}
+        {{- if include "mqtt-dq.passwordsVolume" . }}
+        - {name: listener-passwords, mountPath: /listener-passwords, readOnly: true}
+        {{- end }}
         {{- if include "mqtt-dq.listenerTls" . }}
         - name: listener-tls
           mountPath: /listener-tls
@@ -113,6 +116,9 @@ spec:
         sizeLimit: 64Mi
     {{- if .Values.secrets.asFiles }}
     {{- include "mqtt-dq.secretsVolume" . | nindent 4 }}
+    {{- end }}
+    {{- with include "mqtt-dq.passwordsVolume" . }}
+    {{- . | nindent 4 }}
     {{- end }}
     {{- with include "mqtt-dq.listenerTls" . }}
     - name: listener-tls

@@ -69,6 +69,10 @@ env:
   {{- if .enabled }}
   - name: MQTT_DQ_QUEUES_LISTENER_PORT
     value: {{ .port | quote }}
+  {{- if or (.passwordFile).secretName (.passwordFile).existingClaim }}
+  - name: MQTT_DQ_QUEUES_LISTENER_PASSWORD_FILE
+    value: {{ printf "/listener-passwords/%s" (.passwordFile.key | default "passwords") | quote }}
+  {{- end }}
   {{- if .tls.secretName }}
   {{- with .tls.port }}
   - name: MQTT_DQ_QUEUES_LISTENER_SSL_PORT

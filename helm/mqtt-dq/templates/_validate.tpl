@@ -13,6 +13,9 @@
 {{- end }}
 {{- end }}
 {{- with .Values.queues.listener }}
+{{- if and (.passwordFile).secretName (.passwordFile).existingClaim }}
+{{- fail "queues.listener.passwordFile takes secretName or existingClaim, but not both." }}
+{{- end }}
 {{- if and .tls.port (or (not .tls.secretName) (eq (int .tls.port) (int .port))) }}
 {{- fail "queues.listener.tls.port requires queues.listener.tls.secretName, and must differ from queues.listener.port." }}
 {{- end }}

@@ -21,19 +21,24 @@ public final class RegularFile {
 
     /** The whole content; a symbolic link is followed. */
     public static byte[] read(Path file) throws IOException {
-        if (!Files.exists(file)) {
-            throw new NoSuchFileException(file.toString(), null, "does not exist");
-        }
-        if (!Files.isRegularFile(file)) {
-            throw new IOException(file + " is not a regular file");
-        }
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = open(file)) {
             byte[] content = in.readNBytes(MAX_BYTES + 1);
             if (content.length > MAX_BYTES) {
                 throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");
             }
             return content;
         }
+    }
+
+    /** For a caller that limits the size itself. */
+    public static InputStream open(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            throw new NoSuchFileException(file.toString(), null, "does not exist");
+        }
+        if (!Files.isRegularFile(file)) {
+            throw new IOException(file + " is not a regular file");
+        }
+        return Files.newInputStream(file);
     }
 
     /** The content as strict UTF-8, without a byte order mark. */

@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
+import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
@@ -29,6 +30,7 @@ final class Access {
 
     private final Listener settings;
     private final Secret ofInstances;
+    private final @Nullable PasswordFileUsers fileUsers;
     private final List<CompiledRule> rules;
 
     /**
@@ -36,6 +38,12 @@ final class Access {
      *     clients
      */
     Access(Listener settings, Secret ofInstances) {
+        this(settings, ofInstances, null);
+    }
+
+    /** @param fileUsers null without a password file */
+    Access(Listener settings, Secret ofInstances, @Nullable PasswordFileUsers fileUsers) {
+        this.fileUsers = fileUsers;
         this.settings = settings;
         this.ofInstances = new Secret("{noop}" + ofInstances.value());
         rules = settings.rules().stream()
@@ -89,6 +97,11 @@ final class Access {
         return settings;
     }
 
+    @Nullable
+    PasswordFileUsers fileUsers() {
+        return fileUsers;
+    }
+
     Duration maxSessionExpiry() {
         return settings.maxSessionExpiry();
     }
@@ -100,7 +113,14 @@ final class Access {
     /** The password hash of a user; null if the user does not exist. */
     @Nullable
     Secret password(String username) {
-        return ClientName.isInstance(username) ? ofInstances : settings.users().get(username);
+        if (ClientName.isInstance(username)) {
+            return ofInstances;
+        }
+        Secret configured = settings.users().get(username);
+        if (configured != null || fileUsers == null) {
+            return configured;
+        }
+        return fileUsers.hash(username);
     }
 
     /** Whether a client with this user name is anonymous. Some firmware always sends credentials. */

@@ -18,6 +18,7 @@ import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.TlsEngines;
+import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Waiter;
@@ -34,6 +35,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -253,12 +255,20 @@ public final class QueueListener
 
     @Override
     public List<String> warnings() {
-        return context.connectionLimit().warning().stream().toList();
+        List<String> warnings = new ArrayList<>();
+        context.connectionLimit().warning().ifPresent(warnings::add);
+        activeFileUsers().ifPresent(users -> warnings.addAll(users.warnings()));
+        return warnings;
     }
 
     @Override
     public boolean degradesStatus() {
-        return context.connectionLimit().warning().isPresent();
+        return context.connectionLimit().warning().isPresent()
+                || activeFileUsers().filter(PasswordFileUsers::isEmpty).isPresent();
+    }
+
+    private Optional<PasswordFileUsers> activeFileUsers() {
+        return Optional.ofNullable(access.fileUsers()).filter(users -> port().isPresent());
     }
 
     /** Whether the first attempt to apply the settings has finished, successfully or not. */
@@ -276,7 +286,13 @@ public final class QueueListener
      * to new connections immediately, and existing connections and the port are updated asynchronously.
      */
     public synchronized void refresh() {
-        access = new Access(settings.get(), peerPassword);
+        Listener wanted = settings.get();
+        // Another password file is read first, so that no user is missing in between.
+        if (wanted.passwordFile() == null) {
+            access = new Access(wanted, peerPassword);
+        } else if (wanted.passwordFile().equals(access.settings().passwordFile())) {
+            access = new Access(wanted, peerPassword, access.fileUsers());
+        }
         EventLoop running = loop;
         if (running != null) {
             running.execute(() -> applySettings(running));
@@ -331,12 +347,39 @@ public final class QueueListener
             loop = running;
             refresh();
             running.execute(() -> renewCertificates(running));
+            running.execute(() -> pollPasswordFile(running));
         }
     }
 
     private void renewCertificates(EventLoop running) {
         running.schedule(CERTIFICATE_POLL, () -> renewCertificates(running));
         ports.renewCertificates();
+    }
+
+    private void pollPasswordFile(EventLoop running) {
+        running.schedule(PasswordFileUsers.POLL_INTERVAL, () -> pollPasswordFile(running));
+        PasswordFileUsers users = access.fileUsers();
+        if (users != null && users.poll()) {
+            checkAccess();
+        }
+    }
+
+    private void openPasswordFile(Listener wanted) {
+        Path file = wanted.passwordFile();
+        Path open = access.fileUsers() == null ? null : access.settings().passwordFile();
+        if (file == null || file.equals(open)) {
+            return;
+        }
+        PasswordFileUsers users = new PasswordFileUsers(file, environment.nanoTime());
+        synchronized (this) {
+            access = new Access(wanted, peerPassword, users);
+        }
+        // The settings may have changed during the read.
+        refresh();
+    }
+
+    private void checkAccess() {
+        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
     }
 
     private boolean listens(Listener wanted) {
@@ -350,8 +393,9 @@ public final class QueueListener
         if (!isRunning()) {
             return;
         }
-        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
         Listener wanted = settings.get();
+        openPasswordFile(wanted);
+        checkAccess();
         boolean listen = listens(wanted);
         List<Problem> problems = listen ? open(wanted) : ports.apply(List.of(), wanted.ssl());
         if (problems.isEmpty()) {

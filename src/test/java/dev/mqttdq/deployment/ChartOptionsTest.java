@@ -58,6 +58,20 @@ class ChartOptionsTest {
         assertThat(template("application: {mqtt-dq.viewer.payloads: true}")).isNotEqualTo(plain);
     }
 
+    @ParameterizedTest
+    @CsvSource({"secretName, secretName=fleet", "existingClaim, claimName=fleet"})
+    void mountsThePasswordFile(String source, String volume) throws IOException {
+        Object pod =
+                pod(render("queues: {listener: {enabled: true, passwordFile: {key: pumps, " + source + ": fleet}}}"));
+
+        assertThat(at(pod, "volumes")).asString().contains("name=listener-passwords", volume);
+        assertThat(at(pod, "containers", 0))
+                .asString()
+                .contains(
+                        "mountPath=/listener-passwords,",
+                        "MQTT_DQ_QUEUES_LISTENER_PASSWORD_FILE, value=/listener-passwords/pumps");
+    }
+
     @Test
     void defaultsApplyToBridgesInApplication() throws IOException {
         Object resources = render("defaults: v2\napplication: {mqtt-dq: {remotes: {cloud: {server: cloud}}}}");

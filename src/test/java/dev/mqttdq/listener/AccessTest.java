@@ -140,7 +140,8 @@ class AccessTest {
     void aCertificateStopsCountingOnceNoneIsRequired() {
         ListenerSsl required =
                 new ListenerSsl(0, null, null, Path.of("ca"), null, Verify.VERIFY_PEER, "own", Duration.ofSeconds(1));
-        Listener before = new Listener(Switch.ON, null, 0, 0, required, true, Duration.ZERO, 0, Map.of(), List.of());
+        Listener before =
+                new Listener(Switch.ON, null, 0, 0, required, true, Duration.ZERO, 0, null, Map.of(), List.of());
 
         assertThat(new Access(before, new Secret("among us")).stillAdmits(WORKER, null))
                 .isTrue();

@@ -216,7 +216,8 @@ class ListenerCertificatesIT {
                 Verify.VERIFY_PEER,
                 null,
                 timeout);
-        fixture.change(any -> new Listener(Switch.ON, null, plainPort, 0, ssl, false, HOUR, 0, Map.of(), List.of()));
+        fixture.change(
+                any -> new Listener(Switch.ON, null, plainPort, 0, ssl, false, HOUR, 0, null, Map.of(), List.of()));
     }
 
     private List<RefusedLogin> refusals() {

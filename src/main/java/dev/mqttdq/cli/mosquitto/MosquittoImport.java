@@ -18,7 +18,7 @@ public final class MosquittoImport {
     private static final String LISTENER_ADVICE =
             ", and only bridges are imported. To replace mosquitto's listener, set"
                     + " listener.port, listener.ssl (certfile, keyfile, cacertfile, crlfile), listener.allow_anonymous,"
-                    + " listener.users for password_file, and listener.rules for acl_file; see docs/bridges/securing-devices.md";
+                    + " listener.password_file for password_file, and listener.rules for acl_file; see docs/bridges/securing-devices.md";
 
     private MosquittoImport() {}
 

@@ -38,6 +38,9 @@ public record AccessChanges(
         if (after.allowAnonymous() && !before.allowAnonymous()) {
             notices.add("The listener will accept anonymous clients");
         }
+        if (after.passwordFile() != null && !after.passwordFile().equals(before.passwordFile())) {
+            notices.add("The listener will accept the users of a new password_file");
+        }
         if (before.ssl().crlfile() != null
                 && after.ssl().requiresClientCertificate()
                 && !before.ssl().crlfile().equals(after.ssl().crlfile())) {
@@ -56,13 +59,13 @@ public record AccessChanges(
         lifted.removeAll(effectiveDenyRules(after.rules()));
         Stream<Rule> deleted = before.rules().stream()
                 .filter(rule -> !rule.allow() && !after.rules().contains(rule));
+        boolean hasOtherUsers = after.ssl().requiresClientCertificate() || after.passwordFile() != null;
         return Stream.of(granted, lifted.stream(), deleted)
                 .flatMap(rules -> rules)
                 .filter(rule -> !rule.selectsNobody())
                 .map(Rule::username)
                 .filter(Objects::nonNull)
-                .filter(user -> after.users().containsKey(user)
-                        || (after.ssl().requiresClientCertificate() && !ClientPlaceholders.occurIn(user)))
+                .filter(user -> after.users().containsKey(user) || (hasOtherUsers && !ClientPlaceholders.occurIn(user)))
                 .distinct()
                 .sorted()
                 .toList();

@@ -68,6 +68,8 @@ final class ResourceCheck {
 
     List<Problem> introduced(Configuration before, Configuration after) {
         List<Problem> problems = added(this::problems, before, after);
+        // A mistyped path would lock out all users.
+        problems.addAll(added(CredentialFiles::unreadablePasswordFile, before, after));
         after.bridges().forEach((name, bridge) -> {
             BridgeSettings former = before.bridges().get(name);
             Path directory = bridge.queue().baseDir();

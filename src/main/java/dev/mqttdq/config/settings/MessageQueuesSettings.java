@@ -9,6 +9,7 @@ import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,6 +120,8 @@ public record MessageQueuesSettings(
      * @param maxSessionExpiry Maximum time for which a disconnected client keeps its subscriptions.
      * @param maxConnections Maximum number of connections, including the relays of peers. {@code auto} follows the heap
      *     size. The file descriptor limit caps both.
+     * @param passwordFile File with a line {@code name:hash} for each user, from {@code mosquitto_passwd} or
+     *     {@code htpasswd -B}. Changes apply within seconds. An entry in {@code users} overrides its line.
      * @param users The user's password hash, such as {@code {bcrypt}$2a$10$…}, or {@code $6$…} or {@code $7$…} from
      *     {@code mosquitto_passwd}.
      * @param rules the ACL rules in order; the first match decides, and the default is to deny
@@ -135,6 +138,8 @@ public record MessageQueuesSettings(
             @Quiet @Auto @DefaultValue("auto") @Min(1) @Max(10_000_000)
             int maxConnections,
 
+            @Nullable Path passwordFile,
+
             Map<
                             @Pattern(regexp = "[^\\u0000]+", message = "names must not be empty") String,
                             @Pattern(
@@ -145,12 +150,15 @@ public record MessageQueuesSettings(
                     users,
             List<Rule> rules) {
 
+        public static final String BCRYPT_HASH = "\\$2[aby]?\\$\\d\\d\\$[./0-9A-Za-z]{53}";
+        public static final String MOSQUITTO_HASH =
+                "\\$(6|7\\$[1-9]\\d{0,6})\\$([+/0-9A-Za-z]{4}){1,32}([+/0-9A-Za-z]{2}==|[+/0-9A-Za-z]{3}=)?\\$[+/0-9A-Za-z]{86}==";
+
         /**
          * mosquitto's password formats, and those that Spring Security supports without further libraries. Also matches
          * the mask, which a client may send back, and the reference to an unset variable; neither authenticates anyone.
          */
-        private static final String PASSWORD = "\\{bcrypt}\\$2[aby]?\\$\\d\\d\\$[./0-9A-Za-z]{53}"
-                + "|\\$(6|7\\$[1-9]\\d{0,6})\\$([+/0-9A-Za-z]{4}){1,32}([+/0-9A-Za-z]{2}==|[+/0-9A-Za-z]{3}=)?\\$[+/0-9A-Za-z]{86}=="
+        private static final String PASSWORD = "\\{bcrypt}" + BCRYPT_HASH + "|" + MOSQUITTO_HASH
                 + "|\\{pbkdf2(@SpringSecurity_v5_8)?}[0-9A-Fa-f]{32,}|\\{noop}(?s:.+)|\\*{6}|\\$\\{EMQXDQ_\\w*}";
 
         public static final String KEY = "queues.listener";
@@ -175,6 +183,7 @@ public record MessageQueuesSettings(
                     allowAnonymous,
                     maxSessionExpiry,
                     0,
+                    null,
                     users,
                     rules);
         }
@@ -196,8 +205,9 @@ public record MessageQueuesSettings(
             return all;
         }
 
+        /** A password file counts even while it is empty or missing. */
         public boolean hasUsers() {
-            return !users.isEmpty();
+            return !users.isEmpty() || passwordFile != null;
         }
 
         /** Whether some port accepts clients without a certificate. */

@@ -2,6 +2,7 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.PasswordFile;
 import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
@@ -30,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,8 @@ public final class CredentialFiles {
 
     public static final String IGNORED_REVOCATIONS =
             "listener.ssl.cacertfile contains a revocation list, which is ignored there; set ssl.crlfile, also to the same file";
+
+    private static final String PASSWORD_FILE = Listener.KEY + ".password_file";
 
     private final Configuration configuration;
     private final List<Notice> notices = new ArrayList<>();
@@ -61,7 +65,24 @@ public final class CredentialFiles {
         CredentialFiles files = new CredentialFiles(configuration);
         configuration.brokers().forEach(files::checkBroker);
         files.checkListener(configuration.queues().listener().ssl());
+        files.load(
+                        PASSWORD_FILE,
+                        configuration.queues().listener().passwordFile(),
+                        file -> PasswordFile.read(file, Map.of(), MemoryBudget.OF_PROCESS.passwordFileUsers())
+                                .warnings())
+                .orElse(List.of())
+                .forEach(warning -> files.notices.add(new Notice(Level.WARN, warning)));
         return files.notices;
+    }
+
+    /** Empty if the listener has no password file, or it can be opened. */
+    public static List<Problem> unreadablePasswordFile(Configuration configuration) {
+        CredentialFiles files = new CredentialFiles(configuration);
+        files.load(PASSWORD_FILE, configuration.queues().listener().passwordFile(), file -> {
+            RegularFile.open(file).close();
+            return file;
+        });
+        return files.unusable;
     }
 
     /** The listener's files that cannot be loaded. */

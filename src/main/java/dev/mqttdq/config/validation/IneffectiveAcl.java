@@ -34,7 +34,7 @@ final class IneffectiveAcl {
     static void warn(Configuration configuration, Findings findings) {
         Listener listener = configuration.queues().listener();
         if (listener.enabled() == Switch.OFF) {
-            if (!listener.users().isEmpty() || !listener.rules().isEmpty()) {
+            if (listener.hasUsers() || !listener.rules().isEmpty()) {
                 findings.warn("listener.enabled is false, so its users and rules have no effect");
             }
             return;
@@ -72,7 +72,7 @@ final class IneffectiveAcl {
         boolean hasCertificates = listener.ssl().requiresClientCertificate();
         if (rule.allow()
                 && !hasCertificates
-                && listener.users().isEmpty()
+                && !listener.hasUsers()
                 && rule.topics().stream().anyMatch(topic -> topic.contains(ClientPlaceholders.USERNAME))) {
             findings.warn(key + " uses ${username}, which anonymous clients lack; add listener.users");
         }
@@ -101,6 +101,10 @@ final class IneffectiveAcl {
                     .filter(name -> !isAccount && SUBJECT.matcher(name).find())
                     .map(name -> "matches no intended client, because the user name of a certificate is its common"
                             + " name alone; remove CN= and the other parts of the subject");
+        }
+        if (listener.passwordFile() != null) {
+            // Any name can be added to it at any time.
+            return Optional.empty();
         }
         if (username != null && !isAccount && !ClientPlaceholders.occurIn(username)) {
             return Optional.of("has no effect, because its username is not in listener.users; "

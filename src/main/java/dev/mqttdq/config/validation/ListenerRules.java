@@ -62,16 +62,15 @@ final class ListenerRules {
         boolean isLoopback =
                 listener.address() != null && new ServerAddress(listener.address(), listener.port()).isThisMachine();
         if (!listener.acceptsPasswords()) {
-            if (!listener.users().isEmpty() || listener.allowAnonymous()) {
+            if (listener.hasUsers() || listener.allowAnonymous()) {
                 findings.warn(
                         SSL
                                 + ".verify requires a certificate of every client, so users and allow_anonymous have no effect; remove them");
             }
-        } else if (!listener.users().isEmpty()
-                && !isLoopback
-                && (!ssl.isEnabled() || ssl.requiresClientCertificate())) {
+        } else if (listener.hasUsers() && !isLoopback && (!ssl.isEnabled() || ssl.requiresClientCertificate())) {
             findings.warn(Listener.KEY
-                    + ".users send their passwords in plain text: anyone on the network path can read them; "
+                    + (listener.users().isEmpty() ? ".password_file has users who" : ".users")
+                    + " send their passwords in plain text: anyone on the network path can read them; "
                     + (ssl.isEnabled()
                             ? "the TLS port accepts only certificates, so give those users one"
                             : "set ssl.certfile and ssl.keyfile, or address = \"127.0.0.1\""));
@@ -116,13 +115,16 @@ final class ListenerRules {
                                 .map(MessageQueueSettings::topicFilter))
                 .map(filter -> new FilterLevels(filter.value()))
                 .toList();
-        boolean loops = (listener.allowAnonymous() || listener.users().containsKey(local.username()))
-                && listener.rules().stream()
-                        .filter(rule -> rule.allow() && rule.publish() && rule.clientId() == null)
-                        .filter(rule ->
-                                rule.username() == null || rule.username().equals(local.username()))
-                        .flatMap(PublishAccess::topics)
-                        .anyMatch(topic -> stored.stream().noneMatch(filter -> filter.covers(topic)));
+        boolean mayBeInFile =
+                listener.passwordFile() != null && !local.username().isEmpty();
+        boolean loops =
+                (listener.allowAnonymous() || mayBeInFile || listener.users().containsKey(local.username()))
+                        && listener.rules().stream()
+                                .filter(rule -> rule.allow() && rule.publish() && rule.clientId() == null)
+                                .filter(rule -> rule.username() == null
+                                        || rule.username().equals(local.username()))
+                                .flatMap(PublishAccess::topics)
+                                .anyMatch(topic -> stored.stream().noneMatch(filter -> filter.covers(topic)));
         String advice = "; give the listener another port, or remove local.server and its uses if there is no broker";
         if (loops) {
             findings.refuse(

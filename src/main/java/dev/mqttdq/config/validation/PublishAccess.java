@@ -42,7 +42,7 @@ public final class PublishAccess {
     }
 
     private static Optional<String> obstacleFor(Listener listener, Set<String> accounts, List<TopicFilter> filters) {
-        // A null stands for anonymous clients, and the placeholder for the holder of any certificate.
+        // A null stands for anonymous clients, and the placeholder for any name in a certificate or password file.
         List<@Nullable String> users = new ArrayList<>();
         if (listener.acceptsPasswords()) {
             users.addAll(accounts);
@@ -50,7 +50,7 @@ public final class PublishAccess {
                 users.add(null);
             }
         }
-        if (listener.ssl().requiresClientCertificate()) {
+        if (listener.ssl().requiresClientCertificate() || listener.passwordFile() != null) {
             users.add(ClientPlaceholders.USERNAME);
             listener.rules().stream()
                     .map(Rule::username)

@@ -65,6 +65,11 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes / 4 / 112;
     }
 
+    /** How many users a password file may have. Each takes up to 320 bytes, and twice that while all are replaced. */
+    public int passwordFileUsers() {
+        return (int) (heapBytes / 2_048);
+    }
+
     /** How many active segment files may stay open; each has a write buffer and a page cache of about 1 MB. */
     public int openSegments() {
         return (int) Math.max(4, heapBytes / 8 / (2 * MEGABYTE));
