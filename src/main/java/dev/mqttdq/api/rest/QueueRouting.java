@@ -47,7 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Forwards requests about a message queue to its owner, and merges the queue lists of all instances. */
 @RestController
-class QueueRouting extends OwnerRouting {
+public class QueueRouting extends OwnerRouting {
 
     private static final Logger log = LoggerFactory.getLogger(QueueRouting.class);
     private static final JsonMapper JSON = JsonMapper.shared();
@@ -75,7 +75,9 @@ class QueueRouting extends OwnerRouting {
                         PluginApi.ROOT + "/queue/**",
                         PluginApi.ROOT + "/message_queues/queues/*")
                 // An export does not fit into one forwarded response, so it reads from the owner page by page.
-                .excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export");
+                .excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export")
+                // The view of a group has parts from several instances.
+                .excludePathPatterns(PluginApi.ROOT + "/queue/*/group");
     }
 
     @Override
@@ -167,7 +169,7 @@ class QueueRouting extends OwnerRouting {
     }
 
     /** @param path below {@code /api/v5} */
-    JsonNode read(String queue, String path, HttpServletRequest request) {
+    public JsonNode read(String queue, String path, HttpServletRequest request) {
         return get(queue, PluginApi.ROOT + path, request);
     }
 
@@ -185,7 +187,7 @@ class QueueRouting extends OwnerRouting {
     }
 
     @Override
-    boolean isHere(String queue, HttpServletRequest request) {
+    public boolean isHere(String queue, HttpServletRequest request) {
         Owner owner = instances.ownerOf(queue);
         if (owner != Owner.THIS && Forwarding.isForwarded(request)) {
             if (instances.shareStorage()) {
