@@ -365,11 +365,11 @@ tests:
       - series: mqtt_dq_queue_problem{instance="a", queue="full-disk"}
         values: 1x10
       - series: mqtt_dq_queue_silent{instance="a", queue="full-disk"}
-        values: 0x10
+        values: 0x3 1x6
       - series: mqtt_dq_queue_local_connected{instance="a", queue="misunderstood"}
         values: 1x10
       - series: mqtt_dq_queue_problem{instance="a", queue="misunderstood"}
-        values: 1x10
+        values: 0x10
       - series: mqtt_dq_queue_silent{instance="a", queue="misunderstood"}
         values: 2x10
       - series: mqtt_dq_queue_local_connected{instance="a", queue="well"}
@@ -553,8 +553,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
-              summary: The listener of b has reached its connection limit
-              description: Find the source of the connections, or add an instance.
+              summary: The listener of b is at or near its connection limit
+              description: Raise the heap, the file descriptor limit or listener.max_connections. After a refusal, mqtt-dq status names which.
               runbook: docs/operations/alerts.md#mqttdqlistenerfull
 
   - name: lasting refusals and orphans alert, and a single refusal does not

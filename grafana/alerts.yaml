@@ -255,9 +255,7 @@ groups:
           runbook: docs/operations/alerts.md#mqttdqqueuelocaldisconnected
 
       - alert: MqttDqQueueProblem
-        expr: >-
-          mqtt_dq_queue_problem == 1 and on (instance, queue) mqtt_dq_queue_local_connected == 1
-          unless on (instance, queue) mqtt_dq_queue_silent > 0
+        expr: mqtt_dq_queue_problem == 1 and on (instance, queue) mqtt_dq_queue_local_connected == 1
         for: 1m
         labels:
           severity: critical
@@ -366,6 +364,22 @@ groups:
           description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
           runbook: docs/operations/alerts.md#mqttdqqueuedropped
 
+      - alert: MqttDqQueueRetention
+        expr: |
+          increase(mqtt_dq_queue_too_old_total[10m]) > 0
+          or (mqtt_dq_queue_too_old_total > 0 unless mqtt_dq_queue_too_old_total offset 10m
+            unless (mqtt_dq_queue_too_old_total <= on (job, namespace, queue) group_left
+              max by (job, namespace, queue) (max_over_time(mqtt_dq_queue_too_old_total[1h] offset 10m))
+              and on (job, instance) mqtt_dq_engine_available))
+          or (mqtt_dq_queue_too_old_total > 0 and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600
+            unless on (job, instance) mqtt_dq_engine_available)
+        labels:
+          severity: warning
+        annotations:
+          summary: Message queue {{ $labels.queue }} has removed messages that were not consumed in time
+          description: Check the consumers, or raise data_retention_period. The log names the latest groups.
+          runbook: docs/operations/alerts.md#mqttdqqueueretention
+
       - alert: MqttDqListenerDown
         expr: mqtt_dq_listener_problem == 1
         for: 1m
@@ -387,12 +401,14 @@ groups:
           runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
 
       - alert: MqttDqListenerFull
-        expr: increase(mqtt_dq_listener_refused_connections_total[10m]) > 0
+        expr: >-
+          increase(mqtt_dq_listener_refused_connections_total[10m]) > 0
+          or mqtt_dq_listener_connections > 0.95 * mqtt_dq_listener_max_connections
         labels:
           severity: warning
         annotations:
-          summary: The listener of {{ $labels.instance }} has reached its connection limit
-          description: Find the source of the connections, or add an instance.
+          summary: The listener of {{ $labels.instance }} is at or near its connection limit
+          description: Raise the heap, the file descriptor limit or listener.max_connections. After a refusal, mqtt-dq status names which.
           runbook: docs/operations/alerts.md#mqttdqlistenerfull
 
       - alert: MqttDqPublishRefused

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +38,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
 
-    final QueueCounters counters = new QueueCounters();
+    final QueueCounters counters;
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
-    private final QueueStatus status = new QueueStatus(counters, dispatched);
+    private final QueueStatus status;
     private final QueueContext context;
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings commonSettings;
@@ -54,6 +55,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         this.definition = definition;
         this.commonSettings = commonSettings;
         this.context = context;
+        Evictions evictions = new Evictions(() -> definition().settings(), context.nanoTime());
+        counters = new QueueCounters(evictions);
+        status = new QueueStatus(counters, dispatched, evictions);
         state = context.stores().state(definition.id(), counters);
     }
 
@@ -259,6 +263,10 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
         long replaced = counters.drop(DropReason.REPLACED);
+        long dropped = Stream.of(DropReason.values())
+                .filter(reason -> !reason.isIntended())
+                .mapToLong(counters::drop)
+                .sum();
 
         return new QueueView(
                 definition,
@@ -276,11 +284,13 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         dispatched.rejected.sum(),
                         replaced,
                         expired,
-                        counters.drop() - expired - replaced,
+                        dropped,
                         session.subscribed() && isOwned() && commonSettings.source() != null,
                         assessed.problem(),
                         letters == null ? lastDeadLetters : letters.count(),
-                        assessed.findings()),
+                        assessed.findings(),
+                        counters.drop(DropReason.DELETED),
+                        counters.drop(DropReason.TOO_OLD)),
                 isPaused(),
                 session.notices());
     }

@@ -7,6 +7,7 @@ import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.session.IngressState;
+import dev.mqttdq.key.KeyEvaluationException;
 import dev.mqttdq.lifecycle.Running;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
@@ -18,10 +19,13 @@ import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.dispatch.SentMark;
 import dev.mqttdq.queues.placement.Instances.Owner;
+import dev.mqttdq.queues.registry.QueueRefusedException;
+import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -35,8 +39,11 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report
  * consumer events; everything else belongs to the manager's loop.
  */
-final class MessageQueue implements Running {
+final class MessageQueue implements Running, QueueOperations {
 
     /** Limits one queue's messages between the socket and storage. */
     private static final long MAX_PENDING_BYTES = 4L << 20;
@@ -198,9 +205,53 @@ final class MessageQueue implements Running {
         return CompletableFuture.supplyAsync(dispatcher::consumers, loop::execute);
     }
 
-    CompletableFuture<List<QueueGroups.Group>> groups(String from, String containing, int limit) {
-        return store.groups(from, containing, limit)
-                .thenApplyAsync(page -> page.stream().map(this::view).toList(), loop::execute);
+    @Override
+    public List<QueueGroups.Group> groups(GroupQuery query) {
+        List<GroupBacklog> page = StoredMessages.answer(store.groups(query));
+        return onLoop(() -> page.stream().map(this::view).toList());
+    }
+
+    @Override
+    public int consumersOf(String group) {
+        return onLoop(() -> dispatcher.consumersOf(group));
+    }
+
+    @Override
+    public List<DeliveryView> deliveries(List<Found> messages) {
+        return onLoop(() -> dispatcher.deliveries(offsets(messages)));
+    }
+
+    @Override
+    public int cancel(List<Found> messages) {
+        Set<Long> offsets = offsets(messages);
+        int dispatched = onLoop(() -> dispatcher.cancel(offsets));
+        // The dispatcher may have returned some to the store before.
+        return dispatched + StoredMessages.answer(store.delete(List.copyOf(offsets)));
+    }
+
+    @Override
+    public void send(BridgeMessage message) {
+        if (stored().waitsAtLimit()) {
+            throw new StorageException(
+                    StorageException.Kind.IO, "the queue is full; add consumers, or raise its limits");
+        }
+        CompletableFuture<Void> stored = new CompletableFuture<>();
+        try {
+            store.append(message, intake.keyOf(message), AppendListener.of(stored));
+        } catch (KeyEvaluationException e) {
+            throw new QueueRefusedException(
+                    QueueRefusedException.Kind.BAD_REQUEST,
+                    "key_expression yields no key for this message: " + e.getMessage());
+        }
+        StoredMessages.answer(stored);
+    }
+
+    private static Set<Long> offsets(List<Found> messages) {
+        return messages.stream().map(found -> found.place().offset()).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private <T> T onLoop(Supplier<T> request) {
+        return StoredMessages.answer(CompletableFuture.supplyAsync(request, loop::execute));
     }
 
     private QueueGroups.Group view(GroupBacklog backlog) {
@@ -257,11 +308,7 @@ final class MessageQueue implements Running {
 
     /** Receives the messages that a limit evicts, on the partition's thread. */
     private void deadLetterEvicted(StoredMessage stored, DropReason reason) {
-        String why = switch (reason) {
-            case LIMIT -> "the queue exceeded its limits";
-            case GROUP_LIMIT -> "its group exceeded limits.max_group_message_count";
-            default -> "it was older than data_retention_period";
-        };
+        String why = Evictions.cause(reason);
         DeadLetter letter = new DeadLetter(
                 stored.message(), reason, 0, why, runtime.wallClock().millis());
         storeDeadLetter(letter, () -> store.settle(stored.offset(), Settlement.dropped(reason)));

@@ -3,11 +3,9 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.placement.Instances.Destination;
-import dev.mqttdq.response.queue.QueueGroups;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,12 +43,9 @@ public interface MessageQueues {
     List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
 
     /** The stored messages of a queue; fails if it is not running. */
-    QueueContents contents(String name);
+    QueueOperations contents(String name);
 
     List<ConsumerView> consumers(String name);
-
-    /** The groups with a backlog whose name contains a text, ordered by name, from one name on. */
-    List<QueueGroups.Group> groups(String name, String from, String containing, int limit);
 
     /** Whether any queue is still opening, which takes minutes for a large backlog. */
     boolean areOpening();

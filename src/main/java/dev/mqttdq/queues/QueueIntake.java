@@ -50,16 +50,21 @@ final class QueueIntake {
 
     /** Returns whether the message is being stored; the listener gets the result. */
     boolean append(BridgeMessage message, AppendListener listener) {
-        KeyRule now = rule;
         try {
-            String key = now.expression() == null
-                    ? null
-                    : now.expression().evaluate(message, now.publisher(), idPrefix + ids.incrementAndGet());
-            store.append(message, key, listener);
+            store.append(message, keyOf(message), listener);
             return true;
         } catch (KeyEvaluationException e) {
             counter.drop(DropReason.KEY_FAILED, message.topic(), "it has no key: " + e.getMessage());
             return false;
         }
+    }
+
+    /** Null unless it is a last-value queue. */
+    @Nullable
+    String keyOf(BridgeMessage message) throws KeyEvaluationException {
+        KeyRule now = rule;
+        return now.expression() == null
+                ? null
+                : now.expression().evaluate(message, now.publisher(), idPrefix + ids.incrementAndGet());
     }
 }

@@ -9,7 +9,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
@@ -27,7 +26,6 @@ import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
-import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
@@ -307,12 +305,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public List<QueueGroups.Group> groups(String name, String from, String containing, int limit) {
-        return StoredMessages.answer(running(name).groups(from, containing, limit));
-    }
-
-    @Override
-    public QueueContents contents(String name) {
+    public QueueOperations contents(String name) {
         return running(name);
     }
 

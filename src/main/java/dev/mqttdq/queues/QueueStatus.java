@@ -11,9 +11,9 @@ import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,19 +21,16 @@ import org.jspecify.annotations.Nullable;
 /** Names each loss and stall of a queue. A loss is shown for some minutes after it was noticed. Thread-safe. */
 final class QueueStatus {
 
-    /** The drops that nobody intends. Replacement, expiry, retention and deletion are no loss. */
-    private static final List<DropReason> LOSSES = List.of(
-            DropReason.LIMIT,
-            DropReason.GROUP_LIMIT,
-            DropReason.MAX_DELIVERIES,
-            DropReason.CLOCK_STEP,
-            DropReason.KEY_FAILED,
-            DropReason.TOO_LARGE,
-            DropReason.CORRUPT,
-            DropReason.UNMATCHED,
-            DropReason.MALFORMED);
+    /** Retention is intended, but it applies by default, and the messages were never consumed. */
+    private static final List<DropReason> REPORTED = Stream.of(DropReason.values())
+            .filter(reason -> !reason.isIntended() || reason == DropReason.TOO_OLD)
+            .toList();
 
-    private final Map<DropReason, LimitDrops> drops = new LinkedHashMap<>();
+    /** Only the reasons that have occurred, because there may be thousands of queues. */
+    private final Map<DropReason, LimitDrops> drops = new ConcurrentHashMap<>();
+
+    private final QueueCounters counters;
+    private final Evictions evictions;
     private final LimitDrops clockSteps;
     private final Dispatcher.Counters dispatched;
 
@@ -53,9 +50,10 @@ final class QueueStatus {
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
     record Result(List<QueueFinding> findings, @Nullable String problem) {}
 
-    QueueStatus(QueueCounters counters, Dispatcher.Counters dispatched) {
+    QueueStatus(QueueCounters counters, Dispatcher.Counters dispatched, Evictions evictions) {
         this.dispatched = dispatched;
-        LOSSES.forEach(reason -> drops.put(reason, new LimitDrops(counters, reason)));
+        this.counters = counters;
+        this.evictions = evictions;
         clockSteps = new LimitDrops(counters, DropReason.CLOCK_STEP);
     }
 
@@ -80,12 +78,16 @@ final class QueueStatus {
 
     private List<QueueFinding> losses(Facts queue, long nowNanos) {
         List<QueueFinding> found = new ArrayList<>();
-        drops.forEach((reason, recent) -> {
-            if (recent.hasRecentLoss(isKept(reason, queue), nowNanos)) {
-                Kind kind = reason == DropReason.GROUP_LIMIT ? Kind.GROUP_LIMIT : Kind.DROPPING;
-                found.add(kind.with(describe(reason, recent.isOngoing(nowNanos))));
+        for (DropReason reason : REPORTED) {
+            if (counters.drop(reason) == 0) {
+                continue;
             }
-        });
+            LimitDrops recent = drops.computeIfAbsent(reason, any -> new LimitDrops(counters, reason));
+            if (recent.hasRecentLoss(isKept(reason, queue), nowNanos)) {
+                found.add(kindOf(reason)
+                        .with(describe(reason, recent.isOngoing(nowNanos)) + evictions.latestGroups(reason)));
+            }
+        }
         DeadLetters letters = queue.deadLetters();
         if (letters != null && letters.isDropping(nowNanos)) {
             found.add(
@@ -104,10 +106,14 @@ final class QueueStatus {
         DeadLetters own = queue.deadLetters();
         // Without room of its own, the queue discards what no dead_letter_queue accepts.
         boolean stored = settings.deadLetterBytes() > 0 || own == null || own.last() == null || own.count() > 0;
+        return stored && (reason.makesDeadLetter() || (reason.isEviction() && settings.deadLetterLimits()));
+    }
+
+    private static Kind kindOf(DropReason reason) {
         return switch (reason) {
-            case LIMIT, GROUP_LIMIT -> stored && settings.deadLetterLimits();
-            case MAX_DELIVERIES, CLOCK_STEP -> stored;
-            default -> false;
+            case GROUP_LIMIT -> Kind.GROUP_LIMIT;
+            case TOO_OLD -> Kind.RETENTION;
+            default -> Kind.DROPPING;
         };
     }
 
@@ -122,6 +128,7 @@ final class QueueStatus {
                         atLimit.formatted("the queue", "limits.max_message_count or limits.max_message_bytes");
                     case GROUP_LIMIT -> atLimit.formatted("a group", "limits.max_group_message_count");
                     case MAX_DELIVERIES, CLOCK_STEP -> reason.label() + " (dead_letter_bytes keeps no dead letters)";
+                    case TOO_OLD -> "no consumer acknowledged them within data_retention_period";
                     case KEY_FAILED -> reason.label() + " (key_expression yields no key; the log names their topics)";
                     default -> reason.label() + " (the log has the details)";
                 };

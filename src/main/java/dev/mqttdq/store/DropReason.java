@@ -61,6 +61,33 @@ public enum DropReason implements Labelled {
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, GROUP_LIMIT, MAX_DELIVERIES, KEY_FAILED)));
 
+    /** Whether it loses no message, or a setting, a publisher or an operator asked for it. */
+    public boolean isIntended() {
+        return switch (this) {
+            case EXPIRED, PURGED, FILTER_REMOVED, ORPHANED, DELETED, REPLACED, TOO_OLD, OFFLINE, TOPIC_INTERVAL -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether the message becomes a dead letter, without a setting that asks for it. */
+    public boolean makesDeadLetter() {
+        return switch (this) {
+            case HUNG_UP,
+                    CLOCK_STEP,
+                    RETRIES_EXHAUSTED,
+                    INVALID_TOPIC,
+                    INVALID_BATCH,
+                    PACKET_TOO_LARGE,
+                    MAX_DELIVERIES -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether one of the {@link QueueLimits} removed the message. */
+    public boolean isEviction() {
+        return this == LIMIT || this == GROUP_LIMIT || this == TOO_OLD;
+    }
+
     /** The reasons that apply to bridges, in order. */
     public static List<DropReason> ofBridges() {
         return OF_BRIDGES;

@@ -1,6 +1,7 @@
 package dev.mqttdq.store;
 
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -110,8 +111,8 @@ public interface PartitionQueue extends AutoCloseable {
     /** Sets whether {@link #pollGroups} serves a group, which need not have messages yet. */
     void requestGroup(String group, boolean requested);
 
-    /** Lists the groups with messages whose name contains a text, from one name on. Fails as {@link #browse} does. */
-    CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit);
+    /** Lists groups with their backlogs. Fails as {@link #browse} does. */
+    CompletableFuture<List<GroupBacklog>> groups(GroupQuery query);
 
     /**
      * From now on, tests each message before it is dispatched, on the partition's thread. One that the test accepts is
@@ -180,6 +181,15 @@ public interface PartitionQueue extends AutoCloseable {
      * @return fails with a {@link StorageException} if the disk fails or the queue is closed
      */
     CompletableFuture<List<StoredMessage>> browse(long from, int maxMessages, long maxBytes);
+
+    /**
+     * Like {@link #browse}, but skips the other groups if the filter lies within one group. The result can still
+     * contain messages that do not match.
+     */
+    default CompletableFuture<List<StoredMessage>> search(
+            TopicFilter filter, long from, int maxMessages, long maxBytes) {
+        return browse(from, maxMessages, maxBytes);
+    }
 
     /**
      * Drops messages that are not dispatched ({@link DropReason#DELETED}), and does nothing for any other.

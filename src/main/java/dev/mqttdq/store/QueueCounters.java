@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
@@ -21,6 +22,26 @@ public final class QueueCounters {
 
     /** Queued messages that were counted before their partitions closed, and that no partition has found again yet. */
     private final AtomicLong toFindAgain = new AtomicLong();
+
+    private final EvictionObserver evictions;
+
+    /** Learns of each message that a limit removes, on the partition's thread. It must not block. */
+    public interface EvictionObserver {
+        /** @param group null if the message is in no group index */
+        void evicting(DropReason reason, @Nullable String group);
+    }
+
+    public QueueCounters() {
+        this((reason, group) -> {});
+    }
+
+    public QueueCounters(EvictionObserver evictions) {
+        this.evictions = evictions;
+    }
+
+    public EvictionObserver evictions() {
+        return evictions;
+    }
 
     /** Messages stored, including those found on disk at startup. */
     public long enqueue() {
@@ -43,7 +64,8 @@ public final class QueueCounters {
     }
 
     public long drop(DropReason reason) {
-        return adder(reason).sum();
+        LongAdder count = drop.get(reason);
+        return count == null ? 0 : count.sum();
     }
 
     /** The part of {@link #drop(DropReason)} that other owners counted. */

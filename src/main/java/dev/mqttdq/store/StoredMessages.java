@@ -5,10 +5,12 @@ import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.TopicFilter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoredMessages {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final TopicFilter ALL = new TopicFilter("#");
     private static final int READ_AT_ONCE = 500;
     private static final long BYTES_AT_ONCE = 1 << 20;
     /** The most messages that one call scans. */
@@ -70,13 +73,34 @@ public final class StoredMessages {
      * @throws StorageException if a disk fails or does not respond
      */
     public Page find(Predicate<BridgeMessage> wanted, int limit, @Nullable Place from) {
+        return find(ALL, wanted, limit, from);
+    }
+
+    /** Searches by topic. A filter within one message group reads only that group. */
+    public Page findByTopic(TopicFilter filter, int limit, @Nullable Place from) {
+        // Here "#" means all messages, although in MQTT it excludes topics that start with "$".
+        return find(filter, message -> filter.equals(ALL) || filter.matches(message.topic()), limit, from);
+    }
+
+    /** Reads one message; empty if it has left its queue. */
+    public Optional<Found> get(Place place) {
+        if (place.partition >= partitions.size()) {
+            return Optional.empty();
+        }
+        return answer(partitions.get(place.partition).browse(place.offset, 1, 1)).stream()
+                .filter(stored -> stored.offset() == place.offset)
+                .map(stored -> new Found(place, stored))
+                .findFirst();
+    }
+
+    private Page find(TopicFilter scope, Predicate<BridgeMessage> wanted, int limit, @Nullable Place from) {
         List<Found> found = new ArrayList<>();
         Place next = from == null ? new Place(0, 0) : from;
         long bytes = 0;
         int read = 0;
         while (next.partition < partitions.size() && found.size() < limit && bytes < MAX_BYTES && read < MAX_SCANNED) {
             List<StoredMessage> some =
-                    answer(partitions.get(next.partition).browse(next.offset, READ_AT_ONCE, BYTES_AT_ONCE));
+                    answer(partitions.get(next.partition).search(scope, next.offset, READ_AT_ONCE, BYTES_AT_ONCE));
             read += some.size();
             for (StoredMessage stored : some) {
                 if (found.size() == limit) {

@@ -5,18 +5,20 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -35,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /** The real registry in a directory of its own, but no messages: queues do as a test says. */
-public final class FakeQueues implements MessageQueues, QueueContents, AutoCloseable {
+public final class FakeQueues implements MessageQueues, QueueOperations, AutoCloseable {
 
     private static final QueueStats NOTHING =
-            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of());
+            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0);
 
     private final Map<String, QueueStats> stats = new HashMap<>();
     private final Map<String, Boolean> pausedByName = new HashMap<>();
@@ -104,7 +106,7 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
 
     /** All queues have the same. */
     @Override
-    public QueueContents contents(String name) {
+    public QueueOperations contents(String name) {
         if (find(name).isEmpty()) {
             throw new QueueRefusedException(QueueRefusedException.Kind.NOT_FOUND, "Message queue not found");
         }
@@ -247,12 +249,31 @@ public final class FakeQueues implements MessageQueues, QueueContents, AutoClose
     }
 
     @Override
-    public List<QueueGroups.Group> groups(String name, String from, String containing, int limit) {
-        consumers(name);
+    public List<QueueGroups.Group> groups(GroupQuery query) {
         return Stream.of("", "devices/<b>pump</b>", "devices/valve")
-                .filter(group -> group.compareTo(from) >= 0 && group.contains(containing))
-                .limit(limit)
+                .filter(group -> group.compareTo(query.from()) >= 0 && group.contains(query.containing()))
+                .limit(query.limit())
                 .map(group -> new QueueGroups.Group(group, 2, 4_500, 0))
                 .toList();
+    }
+
+    @Override
+    public int consumersOf(String group) {
+        return 0;
+    }
+
+    @Override
+    public List<DeliveryView> deliveries(List<Found> messages) {
+        return List.of();
+    }
+
+    @Override
+    public int cancel(List<Found> messages) {
+        return waiting().delete(messages.stream().map(Found::place).toList());
+    }
+
+    @Override
+    public void send(BridgeMessage message) {
+        throw new UnsupportedOperationException("needs a real queue");
     }
 }

@@ -243,7 +243,9 @@ class HealthTest {
                 localConnected,
                 problem,
                 0,
-                FakeQueues.findings(problem));
+                FakeQueues.findings(problem),
+                0,
+                0);
     }
 
     private static BufferSnapshot filled(int index, long bytes) {

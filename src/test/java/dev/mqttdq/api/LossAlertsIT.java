@@ -50,10 +50,16 @@ class LossAlertsIT {
 
     private static Map<String, String> alertsByCounter() {
         Map<String, String> alerts = new TreeMap<>(Map.of(
-                "mqtt_dq_bridge_source_dropped_total{bridge=\"b\"}", "MqttDqSourceDropped",
-                "mqtt_dq_bridge_sessions_lost_total{bridge=\"b\"}", "MqttDqSourceSessionLost",
-                "mqtt_dq_queue_dropped_total{queue=\"q\"}", "MqttDqQueueDropped",
-                "mqtt_dq_listener_unintended_refusals_total{}", "MqttDqPublishRefused"));
+                "mqtt_dq_bridge_source_dropped_total{bridge=\"b\"}",
+                "MqttDqSourceDropped",
+                "mqtt_dq_bridge_sessions_lost_total{bridge=\"b\"}",
+                "MqttDqSourceSessionLost",
+                "mqtt_dq_queue_dropped_total{queue=\"q\"}",
+                "MqttDqQueueDropped",
+                "mqtt_dq_queue_too_old_total{queue=\"q\"}",
+                "MqttDqQueueRetention",
+                "mqtt_dq_listener_unintended_refusals_total{}",
+                "MqttDqPublishRefused"));
         for (DropReason reason : DropReason.ofBridges()) {
             if (!INTENDED.contains(reason.label())) {
                 alerts.put(

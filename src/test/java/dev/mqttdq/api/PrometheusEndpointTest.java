@@ -146,7 +146,9 @@ class PrometheusEndpointTest {
                         false,
                         "locked",
                         0,
-                        FakeQueues.findings("locked")));
+                        FakeQueues.findings("locked"),
+                        0,
+                        0));
         meters.refresh();
 
         List<String> lines = Stream.of(

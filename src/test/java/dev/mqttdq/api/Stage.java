@@ -107,6 +107,8 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 true,
                 problem,
                 problem == null ? 0 : 2,
-                FakeQueues.findings(problem));
+                FakeQueues.findings(problem),
+                0,
+                0);
     }
 }

@@ -10,6 +10,7 @@ import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -311,7 +312,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
-    public CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit) {
+    public CompletableFuture<List<GroupBacklog>> groups(GroupQuery query) {
         throw new UnsupportedOperationException("without groups");
     }
 

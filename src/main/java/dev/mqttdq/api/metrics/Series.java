@@ -275,6 +275,11 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     QueueStats::replaced),
             QUEUE.series("mqtt_dq_queue_expired_total", "Messages that expired", QueueStats::expired),
             QUEUE.series(
+                    "mqtt_dq_queue_too_old_total",
+                    "Expired messages that data_retention_period removed",
+                    QueueStats::tooOld),
+            QUEUE.series("mqtt_dq_queue_deleted_total", "Messages that an operator deleted", QueueStats::deleted),
+            QUEUE.series(
                     "mqtt_dq_queue_dropped_total",
                     "Messages dropped: over a limit, rejected too often, corrupt, or without a key",
                     QueueStats::dropped),
@@ -291,6 +296,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_local_connected",
                     "1 while the queue is connected to its source",
                     queue -> flag(queue.localConnected())),
+            QUEUE.series(
+                    "mqtt_dq_queue_degraded",
+                    "1 while the status lists a problem of the queue: a critical finding or a warning",
+                    queue -> flag(queue.problem() != null)),
             QUEUE.series(
                     "mqtt_dq_queue_problem",
                     "1 while the queue has a critical finding",

@@ -21,7 +21,9 @@ import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
+import dev.mqttdq.response.PageMeta;
 import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.store.GroupQuery;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -277,11 +279,27 @@ class QueuesController {
     ResponseEntity<QueueGroups> groups(
             @PathVariable String name,
             @RequestParam(defaultValue = "") String search,
+            @RequestParam(defaultValue = "name") String sort,
             @RequestParam(required = false) @Nullable String limit,
             @RequestParam(required = false) @Nullable String cursor) {
         Paging paging = Paging.asked(limit, DEFAULT_LIMIT, cursor);
+        GroupQuery.Order order = Stream.of(GroupQuery.Order.values())
+                .filter(one -> one.label().equals(sort))
+                .findFirst()
+                .orElseThrow(
+                        () -> new ResponseStatusException(HttpStatus.BAD_REQUEST, "sort must be name, backlog or age"));
+        if (order != GroupQuery.Order.NAME) {
+            // A ranking changes between two requests, so it has only one page.
+            if (cursor != null) {
+                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "cursor requires sort=name");
+            }
+            List<QueueGroups.Group> top =
+                    queues.contents(name).groups(new GroupQuery("", search, order, paging.limit()));
+            return PluginApi.json(new QueueGroups(top, new PageMeta(false, null, List.of())));
+        }
         // The cursor is the lowest name after the last one, because a group's name may be empty.
-        List<QueueGroups.Group> found = queues.groups(name, paging.after(), search, paging.limit() + 1);
+        List<QueueGroups.Group> found =
+                queues.contents(name).groups(new GroupQuery(paging.after(), search, order, paging.limit() + 1));
         Paging.Page<QueueGroups.Group> page = paging.select(found, group -> group.group() + '\0', false);
         return PluginApi.json(new QueueGroups(page.items(), page.meta(List.of())));
     }

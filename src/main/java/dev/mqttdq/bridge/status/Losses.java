@@ -8,7 +8,6 @@ import dev.mqttdq.store.QueueCounters;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -24,25 +23,8 @@ public final class Losses {
 
     static final Duration SHOWN = LimitDrops.SHOWN;
 
-    /** Drops that lose no message, or that a setting, a publisher or an operator asked for. */
-    private static final Set<DropReason> INTENDED = EnumSet.of(
-            DropReason.EXPIRED,
-            DropReason.PURGED,
-            DropReason.FILTER_REMOVED,
-            DropReason.ORPHANED,
-            DropReason.DELETED,
-            DropReason.REPLACED,
-            DropReason.TOO_OLD,
-            DropReason.OFFLINE,
-            DropReason.TOPIC_INTERVAL);
-
-    private static final Set<String> DEAD_LETTER_REASONS = Stream.of(
-                    DropReason.HUNG_UP,
-                    DropReason.CLOCK_STEP,
-                    DropReason.RETRIES_EXHAUSTED,
-                    DropReason.INVALID_TOPIC,
-                    DropReason.INVALID_BATCH,
-                    DropReason.PACKET_TOO_LARGE)
+    private static final Set<String> DEAD_LETTER_REASONS = Stream.of(DropReason.values())
+            .filter(DropReason::makesDeadLetter)
             .map(DropReason::label)
             .collect(Collectors.toUnmodifiableSet());
 
@@ -100,7 +82,7 @@ public final class Losses {
     public synchronized @Nullable Losing now(long nanoTime) {
         recent.values().removeIf(series -> nanoTime - series.lastNanos >= SHOWN.toNanos());
         for (DropReason reason : DropReason.ofBridges()) {
-            long count = INTENDED.contains(reason) ? 0 : counters.drop(reason);
+            long count = reason.isIntended() ? 0 : counters.drop(reason);
             long added = count - Objects.requireNonNullElse(seen.put(reason, count), 0L);
             if (added > 0) {
                 recent.merge(reason, new Series(reason.label(), nanoTime, nanoTime, added), Series::plus);

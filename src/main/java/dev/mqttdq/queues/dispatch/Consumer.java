@@ -94,6 +94,20 @@ public final class Consumer {
                         .toList());
     }
 
+    /** Its messages in flight that have one of these offsets. */
+    List<Sent> inflightAmong(Set<Long> offsets) {
+        return inflight.stream()
+                .filter(sent -> offsets.contains(sent.message().offset))
+                .toList();
+    }
+
+    /** MQTT cannot recall a delivery, so it counts against the window until the client responds. */
+    void cancel(Sent sent) {
+        inflight.remove(sent);
+        overdue.put(sent.number(), sent);
+        exclusive = false;
+    }
+
     /** How many more messages it is likely to accept. */
     int room(int window) {
         if (blocked || exclusive) {

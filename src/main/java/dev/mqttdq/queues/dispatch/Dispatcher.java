@@ -6,17 +6,22 @@ import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
+import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages.Place;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -175,14 +180,62 @@ public final class Dispatcher {
     }
 
     public List<ConsumerView> consumers() {
-        return Stream.concat(consumers.receiving().stream(), leaving.keySet().stream())
-                .map(consumer -> consumer.view(loop.nanoTime()))
-                .toList();
+        return attached().map(consumer -> consumer.view(loop.nanoTime())).toList();
     }
 
     /** The number of consumers that read a group, including those of the whole queue. */
     public int consumersOf(String group) {
         return (int) consumers.of(group).count();
+    }
+
+    private Stream<Consumer> attached() {
+        return Stream.concat(consumers.receiving().stream(), leaving.keySet().stream());
+    }
+
+    /** Describes those of the messages that have been delivered, in their stored order. */
+    public List<DeliveryView> deliveries(Set<Long> offsets) {
+        Map<Long, DeliveryView> found = new TreeMap<>();
+        for (long offset : offsets) {
+            int attempts = redelivery.attemptsOf(offset);
+            if (attempts > 0) {
+                found.put(offset, new DeliveryView(new Place(0, offset).toString(), attempts, null, 0));
+            }
+        }
+        for (Consumer consumer : busyConsumers()) {
+            for (Consumer.Sent sent : consumer.inflightAmong(offsets)) {
+                DeliveryState message = sent.message();
+                String id = new Place(0, message.offset).toString();
+                long millis = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - sent.atNanos());
+                found.put(message.offset, new DeliveryView(id, message.attempts, consumer.clientId(), millis));
+            }
+        }
+        return List.copyOf(found.values());
+    }
+
+    /** Deletes those of the messages that are in flight or held for a retry, and returns their number. */
+    public int cancel(Set<Long> offsets) {
+        int cancelled = 0;
+        for (long offset : offsets) {
+            if (redelivery.cancelIfHeld(offset)) {
+                cancelled++;
+            }
+        }
+        for (Consumer consumer : busyConsumers()) {
+            for (Consumer.Sent sent : consumer.inflightAmong(offsets)) {
+                consumer.cancel(sent);
+                counters.inflight.decrementAndGet();
+                if (redelivery.cancel(sent.message())) {
+                    cancelled++;
+                }
+                consumers.update(consumer);
+            }
+        }
+        proceed();
+        return cancelled;
+    }
+
+    private List<Consumer> busyConsumers() {
+        return attached().filter(consumer -> consumer.inflight() > 0).toList();
     }
 
     private void responded(Consumer consumer, Consumer.Sent sent, boolean consumed) {

@@ -277,6 +277,27 @@ final class Redelivery {
         });
     }
 
+    /** Deletes a message that was in flight. Returns false if an earlier delivery has been acknowledged. */
+    boolean cancel(DeliveryState message) {
+        if (settleIfAcknowledged(message)) {
+            return false;
+        }
+        settle(message.offset, Settlement.dropped(DropReason.DELETED));
+        return true;
+    }
+
+    /** Deletes a message if it is held for a retry. */
+    boolean cancelIfHeld(long offset) {
+        DeliveryState message = histories.get(offset);
+        return message != null && held.remove(message) && cancel(message);
+    }
+
+    /** The deliveries of a message that is not in flight. */
+    int attemptsOf(long offset) {
+        DeliveryState message = histories.get(offset);
+        return message == null ? 0 : message.attempts;
+    }
+
     private boolean settleIfAcknowledged(DeliveryState message) {
         if (message.acknowledged) {
             settle(message.offset, Settlement.PUBLISHED);

@@ -27,11 +27,12 @@ public record QueueFinding(String kind, String severity, String message) {
         STORAGE(Severity.CRITICAL),
         SOURCE(Severity.CRITICAL),
         PAUSED(Severity.CRITICAL),
-        SILENT_SUBSCRIPTIONS(Severity.CRITICAL),
+        SILENT_SUBSCRIPTIONS(Severity.WARNING),
         STALLED(Severity.WARNING),
         RETRYING(Severity.WARNING),
         DEAD_LETTERS(Severity.WARNING),
         NO_CONSUMERS(Severity.NOTICE),
+        RETENTION(Severity.NOTICE),
         // An absent device causes these two.
         GROUP_STALLED(Severity.NOTICE),
         GROUP_LIMIT(Severity.NOTICE);

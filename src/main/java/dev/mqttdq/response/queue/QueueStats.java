@@ -27,6 +27,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param problem Any recent loss and the most serious other finding, apart from notices
  * @param deadLetters Dead letters that are kept with this queue
  * @param findings All current conditions, losses first
+ * @param deleted Messages that an operator deleted
+ * @param tooOld The part of {@code expired} that {@code data_retention_period} removed
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -48,7 +50,9 @@ public record QueueStats(
         boolean localConnected,
         @Nullable String problem,
         long deadLetters,
-        List<QueueFinding> findings) {
+        List<QueueFinding> findings,
+        long deleted,
+        long tooOld) {
 
     public boolean hasCriticalProblem() {
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));

@@ -1,7 +1,7 @@
 package dev.mqttdq.store.index;
 
+import dev.mqttdq.store.GroupQuery;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -9,11 +9,14 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -280,18 +283,60 @@ public final class GroupIndex {
         return NONE;
     }
 
-    /** The groups whose name contains a text, in the order of their names, from one name on. */
-    public List<Summary> list(String from, String containing, int limit) {
-        List<Summary> found = new ArrayList<>();
-        for (Group group : byName.tailMap(from).values()) {
-            if (found.size() == limit) {
+    /** Any order but that of the names takes one pass over all groups. */
+    public List<Summary> list(GroupQuery query) {
+        Comparator<Summary> byRank = switch (query.order()) {
+            case NAME -> Comparator.comparing(Summary::name);
+            case BACKLOG -> Comparator.comparingInt(Summary::messages).reversed();
+            case AGE -> Comparator.comparingLong(Summary::firstOffset);
+        };
+        TreeSet<Summary> found = new TreeSet<>(byRank.thenComparing(Summary::name));
+        for (Group group : byName.tailMap(query.from()).values()) {
+            if (query.order() == GroupQuery.Order.NAME && found.size() == query.limit()) {
                 break;
             }
-            if (group.name.contains(containing)) {
-                found.add(new Summary(group.name, group.messages + group.delayed, first(group, true)));
+            if (group.name.contains(query.containing())) {
+                keepLowest(
+                        found,
+                        new Summary(group.name, group.messages + group.delayed, first(group, true)),
+                        query.limit());
             }
         }
-        return found;
+        return List.copyOf(found);
+    }
+
+    /** The lowest offsets of a group from one on, in ascending order. Includes delayed and dispatched messages. */
+    public List<Long> offsetsOf(String name, long from, int limit) {
+        Group group = byName.get(name);
+        if (group == null) {
+            return List.of();
+        }
+        // The order of delivery differs from that of the offsets once a delay has ended.
+        LongStream candidates = IntStream.range(0, group.offsets.size()).mapToLong(group.offsets::get);
+        if (group.delayed > 0) {
+            candidates = LongStream.concat(candidates, delayed.keySet().stream().mapToLong(Long::longValue));
+        }
+        TreeSet<Long> found = new TreeSet<>();
+        candidates.forEach(offset -> {
+            boolean inRange = offset >= from && (found.size() < limit || offset < found.last());
+            if (inRange && group.equals(byOffset.get(offset))) {
+                keepLowest(found, offset, limit);
+            }
+        });
+        return List.copyOf(found);
+    }
+
+    private static <T> void keepLowest(NavigableSet<T> lowest, T candidate, int limit) {
+        lowest.add(candidate);
+        if (lowest.size() > limit) {
+            lowest.pollLast();
+        }
+    }
+
+    /** Null if the message is not in the index. */
+    public @Nullable String groupOf(long offset) {
+        Group group = byOffset.get(offset);
+        return group == null ? null : group.name;
     }
 
     /** Returns its memory to the budget. It must not be used afterwards. */

@@ -1,7 +1,9 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -83,8 +85,8 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
-    public CompletableFuture<List<GroupBacklog>> groups(String from, String containing, int limit) {
-        return submit(content -> content.listGroups(from, containing, limit));
+    public CompletableFuture<List<GroupBacklog>> groups(GroupQuery query) {
+        return submit(content -> content.indexes().listGroups(query));
     }
 
     @Override
@@ -157,6 +159,13 @@ final class LogPartitionQueue implements PartitionQueue {
     @Override
     public CompletableFuture<List<StoredMessage>> browse(long from, int maxMessages, long maxBytes) {
         return submit(content -> content.browse(from, Math.min(maxMessages, context.browsedMessages()), maxBytes));
+    }
+
+    @Override
+    public CompletableFuture<List<StoredMessage>> search(
+            TopicFilter filter, long from, int maxMessages, long maxBytes) {
+        return submit(content ->
+                content.indexes().search(filter, from, Math.min(maxMessages, context.browsedMessages()), maxBytes));
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.Settlement;
@@ -222,21 +221,6 @@ final class PartitionContent {
         return poll.ofRequestedGroups() ? groups.nextRequested() : groups.next();
     }
 
-    /** See {@code PartitionQueue.groups}. */
-    List<GroupBacklog> listGroups(String from, String containing, int limit) {
-        indexes.build();
-        GroupIndex groups = indexes.groups();
-        if (groups == null) {
-            return List.of();
-        }
-        List<GroupBacklog> found = new ArrayList<>();
-        for (GroupIndex.Summary group : groups.list(from, containing, limit)) {
-            StoredRecord first = unsettledRecord(group.firstOffset());
-            found.add(new GroupBacklog(group.name(), group.messages(), first == null ? 0 : first.arrivedAtMillis()));
-        }
-        return found;
-    }
-
     /** Nanoseconds until a message becomes due without any request. */
     long nextDueNanos() {
         return skipping ? 0 : LimitEnforcer.nanosUntil(dispatched.nextDelayEndMillis(), clock);
@@ -249,11 +233,13 @@ final class PartitionContent {
     void evict(StoredRecord record, DropReason reason) {
         BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
         if (evictionHandler == null) {
+            indexes.reportEviction(record.offset(), reason);
             drop(record, reason);
             return;
         }
         StoredMessage message = limits.canEvict() ? decode(record) : null;
         if (message != null) {
+            indexes.reportEviction(record.offset(), reason);
             dispatched.add(record.offset(), record);
             indexes.removed(record.offset());
             limits.evicting(record);
@@ -346,6 +332,7 @@ final class PartitionContent {
         if (message == null) {
             indexes.returned(offset);
         } else if (limits.evictionHandler() == null && limits.isTooOld(message.arrivedAtMillis())) {
+            indexes.reportEviction(offset, DropReason.TOO_OLD);
             settle(offset, Settlement.dropped(DropReason.TOO_OLD));
         } else if (message.outdated() != null) {
             settle(offset, Settlement.dropped(message.outdated()));

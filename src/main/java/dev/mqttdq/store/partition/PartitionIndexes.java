@@ -3,8 +3,11 @@ package dev.mqttdq.store.partition;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageGroups;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.StoredMessage;
@@ -17,6 +20,8 @@ import dev.mqttdq.store.index.GroupIndex;
 import dev.mqttdq.store.index.KeyIndex;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
@@ -134,6 +139,51 @@ final class PartitionIndexes {
     @Nullable
     GroupIndex groups() {
         return groups;
+    }
+
+    /** See {@code PartitionQueue.groups}. */
+    List<GroupBacklog> listGroups(GroupQuery query) {
+        build();
+        if (groups == null) {
+            return List.of();
+        }
+        List<GroupBacklog> found = new ArrayList<>();
+        for (GroupIndex.Summary group : groups.list(query)) {
+            StoredRecord first = content.unsettledRecord(group.firstOffset());
+            found.add(new GroupBacklog(group.name(), group.messages(), first == null ? 0 : first.arrivedAtMillis()));
+        }
+        return found;
+    }
+
+    /** See {@code PartitionQueue.search}. */
+    List<StoredMessage> search(TopicFilter filter, long from, int maxMessages, long maxBytes) {
+        if (!built || groups == null) {
+            return content.browse(from, maxMessages, maxBytes);
+        }
+        String group = MessageGroups.of(filter.value(), settings.groupLevels());
+        if (group.contains("+") || group.contains("#")) {
+            return content.browse(from, maxMessages, maxBytes);
+        }
+        List<StoredMessage> found = new ArrayList<>();
+        long bytes = 0;
+        for (long offset : groups.offsetsOf(group, from, maxMessages)) {
+            StoredRecord record = bytes < maxBytes ? content.unsettledRecord(offset) : null;
+            StoredMessage message = record == null ? null : content.decode(record);
+            if (message != null) {
+                found.add(message);
+                bytes += message.message().weight();
+            }
+        }
+        if (found.isEmpty() && ungroupedFrom != GroupIndex.NONE) {
+            // The index had no room for the newest messages.
+            return content.browse(Math.max(from, ungroupedFrom), maxMessages, maxBytes);
+        }
+        return found;
+    }
+
+    /** Call it before a limit removes the message, while its group is known. */
+    void reportEviction(long offset, DropReason reason) {
+        context.counters().evictions().evicting(reason, groups == null ? null : groups.groupOf(offset));
     }
 
     /** Null unless an index does not fit into memory. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.mqttdq.config.settings.MessageQueueSettings.DispatchStrategy;
 import dev.mqttdq.queues.dispatch.DispatchFixture.Client;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
@@ -48,6 +50,37 @@ class DispatcherTest {
         assertThat(queue.store.settled()).hasSize(100).containsValue(Settlement.PUBLISHED);
         assertThat(queue.counters.delivered.sum()).isEqualTo(100);
         assertThat(queue.counters.inflight.get()).isZero();
+    }
+
+    @Test
+    void aCancelledMessageIsNotRedeliveredAndOccupiesTheWindowUntilItsResponse() {
+        Client client = queue.client("a");
+        queue.publish(WINDOW + 1);
+
+        assertThat(queue.dispatcher.cancel(Set.of(0L, 1L, 99L))).isEqualTo(2);
+        queue.loop.run();
+        assertThat(client.received).hasSize(WINDOW);
+        client.reject(0);
+        assertThat(client.received).hasSize(WINDOW + 1);
+        client.end();
+
+        assertThat(queue.client("b").offsets()).hasSize(WINDOW - 1).doesNotContain(0L, 1L);
+        assertThat(queue.store.settled().values()).hasSize(2).containsOnly(Settlement.dropped(DropReason.DELETED));
+        assertThat(queue.counters.inflight).hasValue(WINDOW - 1);
+    }
+
+    @Test
+    void aMessageThatAwaitsItsRetryShowsItsAttemptsAndCanBeCancelled() {
+        Client client = queue.client("a");
+        queue.publish(2);
+        client.reject(0);
+        assertThat(queue.dispatcher.deliveries(Set.of(0L, 1L, 2L)))
+                .containsExactly(new DeliveryView("0-0", 1, null, 0), new DeliveryView("0-1", 1, "a", 0));
+
+        assertThat(queue.dispatcher.cancel(Set.of(0L))).isOne();
+        queue.pass(Duration.ofMinutes(1));
+
+        assertThat(client.offsets()).containsExactly(0L, 1L);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mqttdq.store.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.engine.SettledOffsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -53,7 +54,7 @@ class IndexPropertiesTest {
         assertThat(index.messages()).isEqualTo(queued.size());
         queued.keySet().forEach(index::remove);
         inflight.values().forEach(index::returned);
-        assertThat(index.list("", "", 1)).isEmpty();
+        assertThat(index.list(new GroupQuery("", "", GroupQuery.Order.NAME, 1))).isEmpty();
         assertThat(budget.new Account().hasRoom(1 << 20)).isTrue();
     }
 

@@ -6,19 +6,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -111,10 +115,69 @@ class QueueIndexesTest extends EngineContract {
             queue.queue.pollGroups(10, ANY, batch::complete);
 
             assertThat(texts(QueueFixture.await(batch))).containsExactly("b1");
-            assertThat(QueueFixture.await(queue.queue.groups("b", "", 1)))
+            assertThat(QueueFixture.await(queue.queue.groups(new GroupQuery("b", "", GroupQuery.Order.NAME, 1))))
                     .containsExactly(new GroupBacklog("b", 2, now.get()));
             queue.queue.reconfigure(PLAIN);
             assertThat(texts(queue.takeAll())).containsExactly("a1", "b2", "c1");
+        }
+    }
+
+    @Test
+    void groupsAreRankedByBacklogOrAge() {
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            append(queue, "c1", "a1", "b1", "b2", "b3", "a2");
+
+            assertThat(QueueFixture.await(queue.queue.groups(new GroupQuery("", "", GroupQuery.Order.BACKLOG, 2))))
+                    .extracting(GroupBacklog::group)
+                    .containsExactly("b", "a");
+            assertThat(QueueFixture.await(queue.queue.groups(new GroupQuery("", "", GroupQuery.Order.AGE, 2))))
+                    .extracting(GroupBacklog::group)
+                    .containsExactly("c", "a");
+        }
+    }
+
+    @Test
+    void aSearchWithinAGroupReadsNoOtherGroup() {
+        try (QueueFixture queue = openQueue(GROUPED, clock)) {
+            append(queue, "a1", "b1", "a2", "b2");
+
+            assertThat(texts(QueueFixture.await(queue.queue.search(new TopicFilter("b/#"), 0, 9, ANY))))
+                    .containsExactly("b1", "b2");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, 10_000})
+    void aSearchFindsWhatAScanFindsEvenIfTheIndexIsFull(int indexedKeys) {
+        Random random = new Random(indexedKeys);
+        try (QueueFixture queue = QueueFixture.open(directory, GROUPED, withIndexedKeys(indexedKeys))) {
+            for (int i = 0; i < 90; i++) {
+                UserProperty delay = new UserProperty(BridgeMessage.DELAY, String.valueOf(30 * random.nextInt(3)));
+                queue.append(message(
+                        "abc".charAt(random.nextInt(3)) + "-" + i,
+                        MessageProperties.NONE.withUserProperties(List.of(delay))));
+                now.addAndGet(1_000);
+            }
+            queue.poll(1);
+            QueueFixture.await(
+                    queue.queue.delete(random.longs(20, 0, 90).boxed().toList()));
+            StoredMessages messages = new StoredMessages(List.of(queue.queue));
+
+            for (TopicFilter filter : Stream.of("a/#", "b/cmd", "c/other", "+/cmd", "d/#")
+                    .map(TopicFilter::new)
+                    .toList()) {
+                List<StoredMessages.Place> found = new ArrayList<>();
+                StoredMessages.Place next = null;
+                do {
+                    StoredMessages.Page page = messages.findByTopic(filter, 7, next);
+                    page.found().forEach(one -> found.add(one.place()));
+                    next = page.next();
+                } while (next != null);
+                assertThat(messages.find(message -> filter.matches(message.topic()), 100, null)
+                                .found())
+                        .extracting(StoredMessages.Found::place)
+                        .isEqualTo(found);
+            }
         }
     }
 

@@ -1,0 +1,90 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LimitDrops;
+import dev.mqttdq.store.QueueCounters;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the messages that a queue's limits remove, at a bounded rate, and remembers their latest groups. Thread-safe.
+ */
+final class Evictions implements QueueCounters.EvictionObserver {
+
+    private static final Logger log = LoggerFactory.getLogger(Evictions.class);
+    private static final int NAMED_GROUPS = 3;
+
+    private final Supplier<MessageQueueSettings> settings;
+    private final LongSupplier nanoTime;
+    private final Map<DropReason, Recent> byReason = new EnumMap<>(DropReason.class);
+
+    /** @param groups when each last lost a message, the latest last */
+    private record Recent(RepeatedWarning warning, Map<String, Long> groups) {}
+
+    Evictions(Supplier<MessageQueueSettings> settings, LongSupplier nanoTime) {
+        this.settings = settings;
+        this.nanoTime = nanoTime;
+    }
+
+    static String cause(DropReason reason) {
+        return switch (reason) {
+            case LIMIT -> "the queue exceeded its limits";
+            case GROUP_LIMIT -> "its group exceeded limits.max_group_message_count";
+            default -> "it was older than data_retention_period";
+        };
+    }
+
+    @Override
+    public void evicting(DropReason reason, @Nullable String group) {
+        if (!reason.isEviction()) {
+            return;
+        }
+        MessageQueueSettings queue = settings.get();
+        remember(reason, group)
+                .warning()
+                .warn(suppressed -> log.warn(
+                        "Queue {}: {} a message because {}{}; check the consumers, or raise the limit{}",
+                        queue.name(),
+                        queue.deadLetterLimits() ? "dead-lettered" : "dropped",
+                        cause(reason),
+                        latestGroups(reason),
+                        RepeatedWarning.suppressed(suppressed)));
+    }
+
+    private synchronized Recent remember(DropReason reason, @Nullable String group) {
+        Recent recent = byReason.computeIfAbsent(
+                reason, any -> new Recent(new RepeatedWarning(nanoTime), new LinkedHashMap<>()));
+        if (group != null) {
+            long now = nanoTime.getAsLong();
+            Map<String, Long> groups = recent.groups();
+            groups.remove(group);
+            groups.values().removeIf(at -> now - at > LimitDrops.SHOWN.toNanos());
+            if (groups.size() == NAMED_GROUPS) {
+                groups.remove(groups.keySet().iterator().next());
+            }
+            groups.put(group, now);
+        }
+        return recent;
+    }
+
+    /** A suffix for a sentence about the drops; empty if they had no groups. */
+    synchronized String latestGroups(DropReason reason) {
+        Recent recent = byReason.get(reason);
+        if (recent == null || recent.groups().isEmpty()) {
+            return "";
+        }
+        return recent.groups().keySet().stream()
+                .map(Printable::of)
+                .collect(Collectors.joining(", ", " (latest groups: ", ")"));
+    }
+}

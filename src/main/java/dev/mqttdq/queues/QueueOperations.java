@@ -1,0 +1,30 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.egress.deadletter.QueueContents;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.response.queue.DeliveryView;
+import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.StoredMessages.Found;
+import java.util.List;
+
+/**
+ * What an operator can do with a running message queue. Thread-safe; each call blocks until the store has responded.
+ */
+public interface QueueOperations extends QueueContents {
+
+    /** Lists groups that have a backlog. */
+    List<QueueGroups.Group> groups(GroupQuery query);
+
+    /** The number of consumers that read a group, including those of the whole queue. */
+    int consumersOf(String group);
+
+    /** Describes those of the queued messages that have been delivered. */
+    List<DeliveryView> deliveries(List<Found> messages);
+
+    /** Deletes messages even if they are in flight or being retried, and returns their number. */
+    int cancel(List<Found> messages);
+
+    /** Stores a message durably, or fails if the queue is full or finds no key. */
+    void send(BridgeMessage message);
+}

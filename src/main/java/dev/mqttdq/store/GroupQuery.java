@@ -1,0 +1,20 @@
+package dev.mqttdq.store;
+
+import dev.mqttdq.message.Labelled;
+
+/**
+ * Selects groups that have messages.
+ *
+ * @param from the lowest name
+ * @param containing a part of the name
+ */
+public record GroupQuery(String from, String containing, Order order, int limit) {
+
+    public enum Order implements Labelled {
+        NAME,
+        /** The most messages first. */
+        BACKLOG,
+        /** The oldest first message first. */
+        AGE
+    }
+}
