@@ -58,6 +58,7 @@ class ApiDocumentsTest {
 
     private static final Pattern TABLE = Pattern.compile("(?s)(<!-- series -->\n).*?(<!-- /series -->)");
     private static final String OTHERS = "Everything else";
+    private static final String TIMESTAMP = "_timestamp_seconds";
 
     private static final Map<Class<?>, String> SCHEMAS = Map.ofEntries(
             Map.entry(BridgeSnapshot.class, "BridgeDetail"),
@@ -240,7 +241,8 @@ class ApiDocumentsTest {
                 .filter(label -> label.equals("bridge") || label.equals("queue"))
                 .map(label -> ",%s=~\"$%s\"".formatted(label, label))
                 .collect(Collectors.joining("", "{instance=~\"$instance\"", "}"));
-        String values = series.name() + filter;
+        // Grafana expects times in milliseconds.
+        String values = series.name() + filter + (series.name().endsWith(TIMESTAMP) ? " * 1000" : "");
         String by = labels.isEmpty() ? "instance" : String.join(", ", labels);
         ObjectNode panel = JSON.createObjectNode();
         panel.put("id", id).put("type", "timeseries").put("title", series.help());
@@ -253,7 +255,34 @@ class ApiDocumentsTest {
                         "sum by (%s) (%s)"
                                 .formatted(by, series.isCounter() ? "rate(" + values + "[$__rate_interval])" : values))
                 .put("refId", "A");
+        panel.putObject("fieldConfig").putObject("defaults").put("unit", unit(series));
         return panel;
+    }
+
+    private static String unit(Series<?> series) {
+        if (series.isCounter()) {
+            return series.name().contains("_bytes") ? "Bps" : "cps";
+        }
+        if (series.name().endsWith(TIMESTAMP)) {
+            return "dateTimeAsIso";
+        }
+        if (series.name().endsWith("_seconds")) {
+            return "s";
+        }
+        return series.name().contains("_bytes") ? "bytes" : "short";
+    }
+
+    /** A range query keeps showing its last value after the service has died. */
+    @Test
+    void everyPanelHasAUnitAndEveryTileShowsThePresent() throws IOException {
+        assertThat(JSON.readTree(Files.readString(DASHBOARD)).path("panels").findParents("targets"))
+                .isNotEmpty()
+                .allSatisfy(panel -> {
+                    assertThat(panel.at("/fieldConfig/defaults/unit").asString(""))
+                            .isNotEmpty();
+                    assertThat(panel.at("/targets/0/instant").asBoolean(false))
+                            .isEqualTo(panel.path("type").asString().equals("stat"));
+                });
     }
 
     private static String pretty(JsonNode tree) {
