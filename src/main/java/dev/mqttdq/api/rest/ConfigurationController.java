@@ -37,6 +37,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PatchMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
@@ -143,6 +144,16 @@ class ConfigurationController {
         String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
         Optional<String> expected = expected(ifMatch);
         return replace(text, dryRun, expected, merge ? Mode.MERGE : Mode.REPLACE);
+    }
+
+    /** Applies a JSON Merge Patch (RFC 7396). */
+    @PatchMapping("/config")
+    ResponseEntity<ChangeResult> patch(
+            InputStream body,
+            @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
+            @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
+            throws IOException {
+        return replace(new String(body.readAllBytes(), StandardCharsets.UTF_8), dryRun, expected(ifMatch), Mode.PATCH);
     }
 
     private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected, Mode mode) {

@@ -82,7 +82,9 @@ public final class ConfigurationWriter {
     public enum Mode {
         REPLACE,
         /** Keys that a request omits are kept, for a client that does not show these sections. */
-        MERGE
+        MERGE,
+        /** The text is a JSON Merge Patch, which also keeps what it omits of those three sections. */
+        PATCH
     }
 
     /** @param complete whether the text needs nothing from the active configuration */
@@ -282,6 +284,9 @@ public final class ConfigurationWriter {
         }
         boolean wasShown = tree.keySet().removeAll(SHOWN_ONLY);
         isVerbatim &= !wasShown;
+        if (mode == Mode.PATCH) {
+            return patched(tree);
+        }
         service.versions().rejectIfTruncated(tree);
         Findings findings = new Findings();
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings);
@@ -303,10 +308,24 @@ public final class ConfigurationWriter {
         Optional<String> minimal =
                 wasShown ? edited(original, values.withoutUntouched(given, wanted), expected) : Optional.empty();
         return new Candidate(
-                minimal.or(() -> edited(original, wanted, expected))
-                        .orElseGet(
-                                () -> ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, wanted))),
-                complete);
+                minimal.or(() -> edited(original, wanted, expected)).orElseGet(() -> rendered(wanted)), complete);
+    }
+
+    private Candidate patched(Map<String, Object> patch) {
+        PresentValues values = new PresentValues(service.versions().activeFile(), service.current());
+        PresentValues.Patched patched = values.patch(patch);
+        Map<String, Object> wanted = patched.wanted();
+        if (wanted.isEmpty()) {
+            // An empty file would count as truncated.
+            wanted.put("bridges", Map.of());
+        }
+        Configuration expected = loader.load(wanted);
+        values.checkPasswords(patched.given(), wanted, expected, loader::resolve);
+        return new Candidate(edited(fileText(), wanted, expected).orElseGet(() -> rendered(wanted)), false);
+    }
+
+    private String rendered(Map<String, Object> settings) {
+        return ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, settings));
     }
 
     /** The text with only the necessary edits. Empty unless it means exactly the expected configuration. */

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.MergePatch;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
@@ -72,6 +73,26 @@ final class PresentValues {
         Map<String, Object> kept = new LinkedHashMap<>(file);
         kept.keySet().removeIf(key -> replaced.contains(section(key)));
         return SettingsTree.merged(kept, given);
+    }
+
+    /**
+     * @param given the settings as a client would submit them in full, with the untouched secrets masked
+     * @param wanted the settings of the patched file
+     */
+    record Patched(Map<String, Object> given, Map<String, Object> wanted) {}
+
+    /** Applies a JSON Merge Patch to the settings of the file. Call it only once. */
+    Patched patch(Map<String, Object> patch) {
+        Map<String, Object> shown =
+                SettingsTree.of(Settings.ALL, EffectiveConfiguration.all(inForce, Map.of()), findings);
+        MergePatch.applyRemovals(patch, shown);
+        Map<String, Object> rest = MergePatch.applyRemovals(patch, file);
+        Map<String, Object> restored = SettingsTree.of(Settings.OF_FILE, rest, findings);
+        complete(restored, file, shown, "", false);
+        findings.throwIfAny();
+        return new Patched(
+                SettingsTree.merged(shown, SettingsTree.of(Settings.OF_FILE, rest, findings)),
+                SettingsTree.merged(file, restored));
     }
 
     private static String section(String key) {

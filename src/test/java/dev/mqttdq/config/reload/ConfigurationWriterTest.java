@@ -533,6 +533,58 @@ class ConfigurationWriterTest {
                 .hasMessageContaining("No configuration file is set (mqtt-dq.config-file)");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {}                                                    | # mine               | # mine
+            {"listener": {"users": {"c.d": "{noop}3"}}}           | a = "{noop}1"        | a = "{noop}1", "c.d" = "{noop}3"
+            {"queues": {"listener": {"users": {"a": null}}}}      | a = "{noop}1",       | ''
+            {"listener": {"users": {"a": "******", "x": null}}}   | # mine               | # mine
+            {"listener": {"rules": []}}                           | listener.rules       | #
+            {"listener": null}                                    | listener.            | #
+            {"bridges": {"b": null}}                              | bridges.b            | #
+            {"bridges": {"b": {"queue": null}}}                   | bridges.b.queue      | #
+            {"bridges": {"b": {"queue_seg_bytes": null}}}         | bridges.b.queue      | #
+            {"bridges": {"b": {"filter_topic": "z"}}}             | "a/#"                | z
+            {"local": {"keepaliveS": null}}                       | local.keepalive_s    | #
+            {"remotes": {"r": {"username": "v"}}}                 | username = u         | username = v
+            """)
+    void aPatchChangesOnlyWhatItNames(String patch, String before, String after) {
+        String present = PRESENT + """
+                bridges.b.queue.seg_bytes = 2MB
+                listener.users { a = "{noop}1", b = "{noop}2" }
+                listener.rules = [{ allow = true, topics = ["$queue/#"] }]
+                """;
+        Fixture fixture = start("c.conf", present);
+        fixture.writer.preview(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH);
+        assertThat(fixture.file).hasContent(present);
+
+        fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH);
+
+        Configuration expected =
+                start("expected.conf", present.replace(before, after)).service.current();
+        assertThat(fixture.service.current().with(List.of())).isEqualTo(expected.with(List.of()));
+        assertThat(fixture.file).content().contains("# mine").doesNotContain("hunter2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"remotes": {"r": {"server": "other"}}}        | remotes.r.password must be entered again
+            {"remotes": {"token": {"server": "other"}}}    | remotes.token.username must be entered again
+            {"remotes": {"r": null}}                       | not found in remotes
+            {"listener": {"usres": null}}                  | usres
+            {"bridges": {"typo": {"pool_size": null}}}     | bridges.typo
+            [1]                                            | must be
+            """)
+    void aPatchIsCheckedLikeAWholeConfiguration(String patch, String problem) {
+        String present = PRESENT + "remotes.token { server = s, username = \"u?token=1\" }";
+        Fixture fixture = start("c.conf", present);
+
+        assertThatThrownBy(() -> fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH))
+                .isInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContainingAll(problem.split(" ", 2));
+        assertThat(fixture.file).hasContent(present);
+    }
+
     private Map<String, Object> tree(String hocon) {
         return ConfigFileFormats.parse("x.conf", hocon);
     }
