@@ -4,6 +4,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Findings;
@@ -15,6 +16,8 @@ import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.source.HoconEditor;
+import dev.mqttdq.config.validation.CapacityRules;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.file.VersionedFile;
 import java.io.IOException;
 import java.time.Instant;
@@ -273,6 +276,9 @@ public final class ConfigurationWriter {
     }
 
     private Candidate candidate(String text, Mode mode) {
+        CapacityRules.editProblem(fileText(), text, MemoryBudget.OF_PROCESS).ifPresent(cause -> {
+            throw new InvalidConfigurationException(List.of(new Problem("configuration", null, cause)));
+        });
         Map<String, Object> tree;
         boolean isVerbatim = true;
         try {

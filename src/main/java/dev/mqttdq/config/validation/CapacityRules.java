@@ -8,6 +8,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +34,14 @@ public final class CapacityRules {
 
     /** Enough for both HTTP ports under overload. */
     private static final long MAX_RESERVED_DESCRIPTORS = 2_048;
+
+    /** The measured peak of an edit, which holds several parsed copies of the file. */
+    private static final long EDIT_BYTES_PER_VALUE = 1_900;
+
+    private static final long EDIT_BYTES_PER_CHARACTER = 8;
+
+    /** In each format, a comma or a line end follows a value. */
+    private static final Pattern VALUE = Pattern.compile("\\w[^,\\r\\n]*");
 
     private static final String USE_GROUPS = "serve many devices from one queue with group_levels";
 
@@ -104,6 +113,25 @@ public final class CapacityRules {
                 (required >> 20) + 1,
                 budget.heapBytes() >> 20,
                 USE_GROUPS));
+    }
+
+    /** Why the heap cannot apply this request to this configuration file; empty if it can. Parses neither. */
+    public static Optional<String> editProblem(String file, String request, MemoryBudget budget) {
+        long ofFile = editBytes(file);
+        long ofRequest = editBytes(request);
+        // A request mostly repeats the file. A third of the heap stays free for messages and connections.
+        long peak = Math.max(ofFile, ofRequest) + Math.min(ofFile, ofRequest) / 2;
+        long required = MemoryBudget.requiredHeap(0, 0) + peak * 3 / 2;
+        if (required <= budget.heapBytes()) {
+            return Optional.empty();
+        }
+        return Optional.of("is too large to edit through the API: that needs a heap of " + ((required >> 20) + 1)
+                + " MB, but it has " + (budget.heapBytes() >> 20)
+                + " MB; move its users to listener.password_file, or raise -Xmx");
+    }
+
+    private static long editBytes(String text) {
+        return VALUE.matcher(text).results().count() * EDIT_BYTES_PER_VALUE + text.length() * EDIT_BYTES_PER_CHARACTER;
     }
 
     private static Stream<BridgeSettings> enabledBridges(Configuration configuration) {

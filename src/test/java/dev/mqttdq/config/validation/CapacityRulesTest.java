@@ -24,6 +24,17 @@ class CapacityRulesTest {
                 .contains("the limit is 1024", "group_levels");
     }
 
+    @Test
+    void refusesAnEditThatTheHeapCannotHold() {
+        String user = "device-12345 = \"{bcrypt}$2a$10$" + "a".repeat(53) + "\"\n";
+        MemoryBudget heap = new MemoryBudget(256 << 20);
+
+        assertThat(CapacityRules.editProblem(user.repeat(50_000), user, heap)).isEmpty();
+        assertThat(CapacityRules.editProblem(user.repeat(100_000), user, heap).orElseThrow())
+                .contains("but it has 256 MB", "listener.password_file");
+        assertThat(CapacityRules.editProblem("", "a=1,".repeat(200_000), heap)).isPresent();
+    }
+
     @ParameterizedTest
     @CsvSource({"1024, 0, 768", "1024, 300, 256", "20000, 2, 18744", "65536, 100, 63188"})
     void clientsLeaveDescriptorsForTheStoreAndHttp(long limit, int queues, long expected) {
