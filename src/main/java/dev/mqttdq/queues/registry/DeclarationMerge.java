@@ -94,14 +94,15 @@ final class DeclarationMerge {
                     wanted.topicFilter().value());
             return wanted;
         }
-        conflicts.add("Queue %s is declared with topic_filter %s and is_lastvalue %s but exists with %s and %s, which"
-                        .formatted(
-                                wanted.name(),
-                                wanted.topicFilter().value(),
-                                wanted.lastValue(),
-                                current.topicFilter().value(),
-                                current.lastValue())
-                + " cannot be changed: remove the declaration, delete the queue, and declare it again");
+        conflicts.add(
+                "Queue %s is declared with topic_filter %s and is_lastvalue %s but exists with %s and %s, which"
+                                .formatted(
+                                        wanted.name(),
+                                        wanted.topicFilter().value(),
+                                        wanted.lastValue(),
+                                        current.topicFilter().value(),
+                                        current.lastValue())
+                        + " cannot be changed: declare it under another name, or remove the declaration, delete the queue once it is empty, and declare it again");
         return current;
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.queues.registry;
 
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>An API change throws {@link QueueRefusedException} if it is not allowed, or {@link StorageException} if the disk
  * fails. One thread makes changes; any thread may read.
  */
-public final class QueueRegistry {
+public final class QueueRegistry implements RuntimeWarnings {
 
     /** The directory of the catalog that holds the documents of all queues. */
     public static final String GROUP = "message_queues";
@@ -153,6 +154,16 @@ public final class QueueRegistry {
         }
         problems.addAll(conflicts);
         return problems;
+    }
+
+    @Override
+    public List<String> warnings() {
+        return problems();
+    }
+
+    @Override
+    public boolean degradesStatus() {
+        return !problems().isEmpty();
     }
 
     public QueueDefinition create(MessageQueueSettings settings) {

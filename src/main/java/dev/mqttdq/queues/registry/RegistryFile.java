@@ -114,6 +114,7 @@ final class RegistryFile {
         revision = latest;
         known = document;
         stored = withAdditions(content);
+        reportStrandedAdditions(damages);
         return stored;
     }
 
@@ -127,6 +128,25 @@ final class RegistryFile {
             }
         }
         return new Content(queues, main.options());
+    }
+
+    /** An earlier release ignores the additions, and may have given the name of one to a new queue. */
+    private void reportStrandedAdditions(@Nullable List<String> damages) {
+        Set<String> used = ids(stored.queues().values());
+        String stranded = additions.stream()
+                .filter(queue -> !used.contains(queue.id()))
+                .map(queue -> queue.name() + " (ID " + queue.id() + ")")
+                .collect(Collectors.joining(", "));
+        if (stranded.isEmpty()) {
+            return;
+        }
+        String problem = "The queue registry has two queues with one name, so " + stranded
+                + " does not run. Its messages stay on disk. Stop the service, and copy its entry with another name to "
+                + catalog.locate(key) + " from ";
+        if (damages == null) {
+            throw new StorageException(StorageException.Kind.CORRUPT, problem + catalog.locate(additionsKey));
+        }
+        damages.add(problem + saveCopy(additionsKey, catalog.read(additionsKey).orElseThrow()));
     }
 
     private static Set<String> ids(Collection<QueueDefinition> queues) {
@@ -162,8 +182,9 @@ final class RegistryFile {
                         StorageException.Kind.CORRUPT,
                         "cannot read " + catalog.locate(file) + ": " + String.join("; ", found));
             }
-            damages.add("The queue registry is damaged and was saved as " + quarantine(file, document) + ": "
+            damages.add("The queue registry is damaged and was saved as " + saveCopy(file, document) + ": "
                     + String.join("; ", found));
+            catalog.delete(file);
         }
         return new Content(queues, options);
     }
@@ -212,14 +233,13 @@ final class RegistryFile {
         }
     }
 
-    private String quarantine(String file, byte[] damaged) {
+    private String saveCopy(String file, byte[] damaged) {
         int number = 1;
         while (catalog.read(file + "." + number + ".damaged").isPresent()) {
             number++;
         }
         String aside = file + "." + number + ".damaged";
         catalog.write(aside, damaged, Catalog.Durability.DURABLE);
-        catalog.delete(file);
         return catalog.locate(aside);
     }
 

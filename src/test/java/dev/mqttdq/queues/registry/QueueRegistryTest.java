@@ -490,6 +490,24 @@ class QueueRegistryTest {
         assertThat(damaged.problems()).singleElement().asString().contains("registry.json.added.1.damaged");
     }
 
+    @Test
+    void reportsAnAdditionWhoseNameBelongsToAnotherQueue() throws IOException {
+        String id = open().create(queue("jobs", "t")).id();
+        Path fixture = Path.of("src/test/upgrade/queue-registry-3.json");
+        Files.copy(fixture, additions());
+
+        QueueRegistry registry = open();
+
+        assertThat(registry.byName()).containsOnlyKeys("commands", "jobs");
+        assertThat(registry.find("jobs").orElseThrow().id()).isEqualTo(id);
+        assertThat(registry.degradesStatus()).isTrue();
+        assertThat(registry.warnings())
+                .singleElement()
+                .asString()
+                .contains("jobs (ID ", "does not run", "registry.json.added.1.damaged");
+        assertThat(directory.resolve("registry.json.added.1.damaged")).hasSameBinaryContentAs(fixture);
+    }
+
     private QueueRegistry withQueues(int count) {
         QueueRegistry registry = open(configured(options(Switch.AUTO, 1_000)));
         registry.createAll(batch ->
