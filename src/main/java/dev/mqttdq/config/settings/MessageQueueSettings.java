@@ -3,6 +3,7 @@ package dev.mqttdq.config.settings;
 import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.key.KeyExpression;
+import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import jakarta.validation.constraints.Max;
@@ -170,6 +171,11 @@ public record MessageQueueSettings(
         return consumers == ConsumerType.DEVICES;
     }
 
+    /** Whether a backlog without consumers is unusual. Groups may belong to devices, whose absence is normal. */
+    public boolean expectsConsumers() {
+        return !hasGroups() || consumers == ConsumerType.WORKERS;
+    }
+
     public boolean hasGroups() {
         return groupLevels > 0;
     }
@@ -194,5 +200,26 @@ public record MessageQueueSettings(
     /** A copy with another name. */
     public MessageQueueSettings renamed(String otherName) {
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "renamedFrom", name));
+    }
+
+    /** The group that a filter names literally, and of which it covers all that the queue accepts; otherwise null. */
+    public @Nullable String groupSelectedBy(String filter) {
+        String group = groupOf(filter);
+        if (group == null || group.contains("+") || group.contains("#")) {
+            return null;
+        }
+        FilterLevels accepted = new FilterLevels(filterOf(group));
+        boolean covered =
+                new FilterLevels(topicFilter.value()).covers(accepted) && new FilterLevels(filter).covers(accepted);
+        return covered ? group : null;
+    }
+
+    /** The queue's filter, with the group in place of its first levels. */
+    public String filterOf(String group) {
+        if (group.split("/", -1).length < groupLevels) {
+            return group;
+        }
+        String first = MessageGroups.of(topicFilter.value(), groupLevels);
+        return first.endsWith("#") ? group + "/#" : group + topicFilter.value().substring(first.length());
     }
 }

@@ -68,6 +68,7 @@ public final class LikelyMistakes {
         }
         IneffectiveSettings.warn(configuration, findings);
         IneffectiveAcl.warn(configuration, findings);
+        GroupMistakes.warn(configuration, findings);
     }
 
     /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */
@@ -76,6 +77,10 @@ public final class LikelyMistakes {
         configured.warnings(queue).forEach(findings::warn);
         warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
         IneffectiveSettings.warn(queue, findings);
+        GroupMistakes.warnOfLevels(queue, findings);
+        if (queue.servesDevices() && queue.ackTimeout().isZero()) {
+            findings.warn("ack_timeout is 0, so a device that ignores a command gets no later one; omit it for 60 s");
+        }
         return findings.notices().stream().map(Notice::text).toList();
     }
 

@@ -74,7 +74,7 @@ final class LoopFinder {
         }
     }
 
-    private static boolean areOne(BrokerSettings broker, BrokerSettings other) {
+    static boolean areOne(BrokerSettings broker, BrokerSettings other) {
         ServerAddress address = broker.address();
         ServerAddress otherAddress = other.address();
         return broker.key().equals(other.key())

@@ -1,0 +1,171 @@
+package dev.mqttdq.config.validation;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.ClientPlaceholders;
+import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.Printable;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Warns if a queue's {@code group_levels} does not fit its filter, the ACL rules, or the bridges that feed it. */
+final class GroupMistakes {
+
+    private GroupMistakes() {}
+
+    /** The warning starts with a key of the queue. */
+    static void warnOfLevels(MessageQueueSettings queue, Findings findings) {
+        String filter = queue.topicFilter().value();
+        List<String> levels = levelsOf(filter);
+        int literal =
+                (int) levels.stream().takeWhile(level -> !isWildcard(level)).count();
+        // Without a +, one group may be meant, for a strict order.
+        if (queue.hasGroups() && queue.groupLevels() <= literal && levels.contains("+")) {
+            findings.warn(
+                    "group_levels ends before the + of topic_filter, so all messages form one group; set group_levels = "
+                            + (literal + 1));
+        }
+    }
+
+    static void warn(Configuration configuration, Findings findings) {
+        Collection<MessageQueueSettings> queues =
+                configuration.queues().declared().values();
+        List<MessageQueuesSettings.Rule> rules =
+                configuration.queues().listener().rules();
+        for (int index = 0; index < rules.size(); index++) {
+            MessageQueuesSettings.Rule rule = rules.get(index);
+            String key = "listener.rules[" + index + "] ";
+            if (rule.allow() && !rule.publish()) {
+                rule.topics().forEach(topic -> mistakeOf(topic, queues).ifPresent(text -> findings.warn(key + text)));
+            }
+        }
+        for (MessageQueueSettings queue : queues) {
+            configuration.bridges().values().stream()
+                    .filter(bridge -> reorders(bridge, queue, configuration))
+                    .forEach(bridge -> findings.warn("bridges." + bridge.name()
+                            + " keeps the order only per topic, so it can reorder the messages of a group of queue "
+                            + queue.name()
+                            + "; set buffer_pool_size = 1 and pool_size = 1"));
+        }
+    }
+
+    /** Empty if the topic of an allow rule serves some queue, or concerns none. */
+    private static Optional<String> mistakeOf(String topic, Collection<MessageQueueSettings> queues) {
+        String[] parts = topic.split("/", 3);
+        if (parts.length < 2 || !parts[0].equals("$queue")) {
+            return Optional.empty();
+        }
+        String filter = parts.length == 3 ? parts[2] : null;
+        List<MessageQueueSettings> meant = queues.stream()
+                .filter(queue -> queue.name().equals(parts[1])
+                        || (parts[1].equals("+") && filter != null && overlaps(filter, queue)))
+                .toList();
+        if (meant.isEmpty() || meant.stream().anyMatch(queue -> allowsReading(filter, queue))) {
+            return Optional.empty();
+        }
+        MessageQueueSettings queue = meant.get(0);
+        return Optional.of(
+                "allows no subscription that queue " + queue.name() + " accepts; " + correction(filter, queue));
+    }
+
+    private static boolean overlaps(String filter, MessageQueueSettings queue) {
+        return new FilterLevels(ClientPlaceholders.forAnyClient(filter))
+                .overlaps(new FilterLevels(queue.topicFilter().value()));
+    }
+
+    /** @param filter the rule's levels after the queue's name; null if it has none */
+    private static boolean allowsReading(@Nullable String filter, MessageQueueSettings queue) {
+        if (filter == null) {
+            return !queue.servesDevices();
+        }
+        List<String> stored = levelsOf(queue.topicFilter().value());
+        List<String> allowed = levelsOf(filter);
+        for (int i = 0; i < Math.min(stored.size(), allowed.size()); i++) {
+            // Some client's name can equal the queue's level.
+            if (ClientPlaceholders.occurIn(allowed.get(i)) && !isWildcard(stored.get(i))) {
+                allowed.set(i, stored.get(i));
+            }
+        }
+        String subscription = queue.hasGroups()
+                ? queue.filterOf(groupOf(allowed, queue))
+                : queue.topicFilter().value();
+        return new FilterLevels(String.join("/", allowed)).covers(new FilterLevels(subscription));
+    }
+
+    /** The queue's first levels, with the rule's literal levels in place of wildcards. */
+    private static String groupOf(List<String> rule, MessageQueueSettings queue) {
+        List<String> stored = levelsOf(queue.topicFilter().value());
+        int length = stored.contains("#") ? queue.groupLevels() : Math.min(queue.groupLevels(), stored.size());
+        String placeholder =
+                rule.stream().filter(ClientPlaceholders::occurIn).findFirst().orElse(ClientPlaceholders.USERNAME);
+        List<String> group = new ArrayList<>();
+        for (int i = 0; i < length; i++) {
+            if (i < stored.size() && !isWildcard(stored.get(i))) {
+                group.add(stored.get(i));
+            } else if (i < rule.size() && !isWildcard(rule.get(i))) {
+                group.add(rule.get(i));
+            } else {
+                group.add(placeholder);
+            }
+        }
+        return String.join("/", group);
+    }
+
+    private static String correction(@Nullable String filter, MessageQueueSettings queue) {
+        List<String> rule = filter == null ? List.of() : levelsOf(filter);
+        List<String> stored = levelsOf(queue.topicFilter().value());
+        int deviceLevels = 0;
+        for (int i = 0; i < rule.size(); i++) {
+            boolean fillsPlus = i < stored.size() && stored.get(i).equals("+") && !isWildcard(rule.get(i));
+            if (fillsPlus || ClientPlaceholders.occurIn(rule.get(i))) {
+                deviceLevels = i + 1;
+            }
+        }
+        if (filter != null && overlaps(filter, queue) && deviceLevels > queue.groupLevels()) {
+            return "to give each client its own group, set group_levels = " + deviceLevels + " on the queue";
+        }
+        String group = queue.hasGroups() ? "/" + queue.filterOf(groupOf(rule, queue)) : "";
+        return "write \"$queue/" + queue.name() + Printable.of(group) + "\"";
+    }
+
+    private static boolean reorders(BridgeSettings bridge, MessageQueueSettings queue, Configuration configuration) {
+        if (!queue.hasGroups()
+                || !bridge.enable()
+                || bridge.bufferPoolSize() == 1
+                || !publishesToSource(bridge, queue, configuration)) {
+            return false;
+        }
+        List<String> stored = levelsOf(queue.topicFilter().value());
+        boolean severalTopicsPerGroup = stored.contains("#") || stored.lastIndexOf("+") >= queue.groupLevels();
+        return severalTopicsPerGroup
+                && bridge.filterTopic().all().stream()
+                        .map(filter -> TopicPattern.of(filter.delivered()).through(bridge, Integer.MAX_VALUE))
+                        .anyMatch(published ->
+                                !published.matching(queue.topicFilter()).isEmpty());
+    }
+
+    private static boolean publishesToSource(
+            BridgeSettings bridge, MessageQueueSettings queue, Configuration configuration) {
+        if (configuration.isListener(queue.sourceName())) {
+            return ListenerRules.isListener(configuration, bridge.remote());
+        }
+        BrokerSettings source = configuration.broker(queue.sourceName());
+        return source != null && LoopFinder.areOne(source, bridge.remote());
+    }
+
+    private static List<String> levelsOf(String filter) {
+        return Arrays.asList(filter.split("/", -1));
+    }
+
+    private static boolean isWildcard(String level) {
+        return level.equals("+") || level.equals("#");
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mqttdq.config.validation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GroupMistakesTest {
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a/b/+/c | group_levels = 2    | $queue/q/a/b/${clientid}/c | all messages form one group; set group_levels = 3
+            d/+/c/# | group_levels = 0    | $queue/q/d/${clientid}/#   | set group_levels = 2 on the queue
+            d/+/c/# | group_levels = 0    | $queue/+/d/pump/#          | set group_levels = 2 on the queue
+            d/#     | group_levels = 1    | $queue/q/d/${clientid}/#   | set group_levels = 2 on the queue
+            +/+/c   | group_levels = 1    | $queue/q/s/${username}/c   | set group_levels = 2 on the queue
+            d/+/c/# | group_levels = 2    | $queue/q/d/${clientid}     | write "$queue/q/d/${clientid}/c/#"
+            d/+/c/# | consumers = devices | $queue/q/d/${clientid}/c/+ | write "$queue/q/d/${clientid}/c/#"
+            d/+/c/# | consumers = devices | $queue/q/${clientid}       | write "$queue/q/d/${clientid}/c/#"
+            d/+/c/# | consumers = devices | $queue/q                   | write "$queue/q/d/${username}/c/#"
+            jobs/#  | group_levels = 0    | $queue/q/job/#             | write "$queue/q"
+            """)
+    void warnsWithTheCorrection(String filter, String settings, String rule, String warning) {
+        assertThat(warnings(withRule(filter, settings, rule))).contains(warning);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            d/+/c/#  | consumers = devices | $queue/q/d/${clientid}/c/#
+            d/+/c/#  | consumers = devices | $queue/+/d/sn-${username}/#
+            d/+/c/#  | consumers = devices | $queue/q/#
+            d/+/c/#  | group_levels = 2    | $queue/q
+            d/+/c/#  | group_levels = 4    | $queue/q/d/${clientid}/#
+            d/#      | group_levels = 1    | $queue/q/d/#
+            d/pump/# | group_levels = 0    | $queue/+/d/${username}/#
+            jobs/#   | group_levels = 0    | $queue/+/d/${username}/#
+            """)
+    void acceptsRulesThatFit(String filter, String settings, String rule) {
+        assertThat(warnings(withRule(filter, settings, rule))).doesNotContain("group", "allows no subscription");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"d/+/c/#, d/#, 4, true", "d/+/c/#, d/#, 1, false", "d/+/c, d/#, 4, false", "d/+/c/#, x/#, 4, false"})
+    void warnsOfABridgeThatReordersAGroup(String queue, String bridge, int partitions, boolean reorders) {
+        String warnings = warnings("""
+                remotes.cloud.server = "cloud:1883"
+                bridges.in { source = cloud, remote = local, filter_topic = "%s", remote_topic = "${topic}", buffer_pool_size = %d }
+                queues.declare.q { topic_filter = "%s", consumers = devices }
+                """.formatted(bridge, partitions, queue));
+
+        assertThat(warnings.contains("can reorder the messages of a group of queue q"))
+                .isEqualTo(reorders);
+    }
+
+    @Test
+    void devicesHaveTheirOwnDefaultsAlsoInAPatch() {
+        MessageQueuesSettings queues = ConfigurationSources.hocon("queues.declare.q.topic_filter = \"a/b/+/#\"")
+                .configuration()
+                .queues();
+        MessageQueueSettings devices =
+                MessageQueueReader.patched(queues.declared().get("q"), Map.of("consumers", "devices"), queues);
+        assertThat(devices.groupLevels()).isEqualTo(3);
+        assertThat(devices.ackTimeout()).hasSeconds(60);
+        assertThat(devices.maxDeliveries()).isEqualTo(10);
+
+        MessageQueueSettings unlimited = MessageQueueReader.patched(devices, Map.of("max_deliveries", -1), queues);
+        assertThat(MessageQueueReader.patched(unlimited, Map.of(), queues).maxDeliveries())
+                .isEqualTo(-1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            declare.q { topic_filter = "+/+/c", consumers = devices } | group_levels: must be at least 1
+            declare.q { topic_filter = "d/#", consumers = devices }   | group_levels: must be at least 1
+            auto_create.regular.consumers = devices                   | cannot be devices for auto-created queues
+            """)
+    void devicesNeedGroups(String settings, String error) {
+        assertThatThrownBy(ConfigurationSources.hocon("queues." + settings)::load)
+                .hasMessageContaining(error);
+    }
+
+    private static String withRule(String filter, String settings, String rule) {
+        return """
+                queues.declare.q { topic_filter = "%s", %s }
+                listener.rules = [{ allow = true, topics = ["%s"] }]
+                """.formatted(filter, settings, rule);
+    }
+
+    private static String warnings(String hocon) {
+        return ConfigurationSources.hocon(hocon).configuration().notices().toString();
+    }
+}
