@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,6 +168,25 @@ final class Access {
             scopes.remove(QueueTopic.Scope.ALL_GROUPS);
         }
         return scopes;
+    }
+
+    /** The groups that a client may read, and that a rule, its user name or its client ID single out. A guess. */
+    List<String> ownGroups(ClientName client, MessageQueueSettings queue) {
+        Stream<String> ofRules = rules.stream()
+                .filter(entry -> entry.rule.allow() && entry.selects(entry.rule.username(), client.username(), client))
+                .flatMap(entry -> entry.rule.topics().stream())
+                .map(topic -> topic.replaceFirst("^\\$queue/[^/]+/", ""));
+        Stream<String> ofNames = Stream.of(ClientPlaceholders.USERNAME, ClientPlaceholders.CLIENT_ID)
+                .map(name -> queue.topicFilter().value().replaceFirst("[+#]", Matcher.quoteReplacement(name)));
+        return Stream.concat(ofRules, ofNames)
+                .flatMap(filter ->
+                        Stream.ofNullable(ClientPlaceholders.replace(filter, client.username(), client.clientId())))
+                .flatMap(filter -> Stream.ofNullable(queue.groupOf(filter)))
+                .distinct()
+                .filter(group -> group.equals(queue.groupSelectedBy(queue.filterOf(group))))
+                .filter(group -> allows(client, "$queue/" + queue.name() + "/" + queue.filterOf(group)))
+                .limit(2)
+                .toList();
     }
 
     /** Whether a rule denies some groups before another allows the whole queue. */

@@ -1,6 +1,8 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
@@ -47,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * <p>Memory per client is bounded: messages by its window, and unread responses by {@link Limits#unreadAnswers}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
-final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
+final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> implements AckTimer.Connection {
 
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);
 
@@ -57,6 +59,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
     private final ClientName name;
     private final @Nullable Secret hash;
     private final boolean mqtt5;
+    private final boolean wantsSession;
     private final ListenerContext context;
     private final DeliveryWindow window;
     private final ClientSubscriptions subscriptions;
@@ -89,7 +92,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         willDelay = request.willDelay();
         sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
         mqtt5 = request.mqtt5();
-        window = new DeliveryWindow(channel, request, session, context);
+        wantsSession = request.wantsSession();
+        window = new DeliveryWindow(this, channel, request, session, context);
         subscriptions = new ClientSubscriptions(session, request, window, context);
         publishes = new ClientPublishes(this, session, framer, request, context);
     }
@@ -106,6 +110,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
         if (!over) {
             subscriptions.restore();
             session.subscribed(subscriptions.kept());
+            if (wantsSession && session.subscriptions().isEmpty() && !name.isInstance()) {
+                context.missingSubscriptions().watch(session);
+            }
         }
     }
 
@@ -304,6 +311,22 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> {
                             context.clock().instant());
             disconnect(Disconnect.NOT_AUTHORIZED);
         });
+    }
+
+    @Override
+    public List<AckTimer.Pending> pendingDeliveries() {
+        return window.pendingDeliveries();
+    }
+
+    @Override
+    public boolean hasUnreadInput() {
+        return publishes.delaysLaterPackets();
+    }
+
+    @Override
+    public void timedOut(MessageQueueSettings queue) {
+        context.clients().acknowledgementTimedOut(name.toString(), queue.name());
+        disconnect(Disconnect.IMPLEMENTATION_SPECIFIC_ERROR);
     }
 
     void violated(Disconnect reason, String what) {

@@ -184,6 +184,11 @@ final class ClientPublishes implements PacketFramer.Gate {
         return framer.isPaused();
     }
 
+    /** Whether backpressure, a long transfer or a pending close keeps the client's next packets from being read. */
+    boolean delaysLaterPackets() {
+        return framer.isPaused() || framer.isReadingLargePacket() || closing != null;
+    }
+
     /** Whether backpressure or a long transfer may be why no packet has arrived within the keep-alive. */
     boolean explainsSilence() {
         boolean explained = wasPaused || framer.isReadingLargePacket() && framer.largeBytesRead() > largeBytesAtSilence;

@@ -2,9 +2,11 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.Rejection;
+import dev.mqttdq.listener.consume.Resolution;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import dev.mqttdq.queues.registry.QueueRefusedException;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttFixedHeader;
 import io.netty.handler.codec.mqtt.MqttMessage;
@@ -57,42 +59,6 @@ final class ClientSubscriptions {
         maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
-    /** Why a subscription is refused, and what the operator can do. */
-    record Rejection(SubAck code, String reason, String advice) {
-        static final Rejection NO_QUEUE = new Rejection(
-                SubAck.TOPIC_FILTER_INVALID,
-                "this listener serves only message queues; subscribe to $queue/<name>",
-                "Connect this client to a broker, or store the topic in a queue");
-        static final Rejection INVALID = new Rejection(
-                SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter", "Subscribe to $queue/<name>");
-        static final Rejection NOT_ALLOWED = new Rejection(
-                SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules", "Allow the queue in listener.rules");
-        static final Rejection TOO_MANY =
-                new Rejection(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
-
-        static Rejection noGroup(MessageQueueSettings queue) {
-            return new Rejection(
-                    SubAck.TOPIC_FILTER_INVALID,
-                    "the filter must name one group in its first " + queue.groupLevels()
-                            + " levels, and cover all that "
-                            + queue.topicFilter().value() + " accepts for it",
-                    "Subscribe to the queue's filter with the group in place of its first levels");
-        }
-
-        static Rejection notCreated(Throwable failure) {
-            String reason = "cannot create the queue: " + failure.getMessage();
-            if (failure instanceof QueueRefusedException refusal
-                    && refusal.kind() == QueueRefusedException.Kind.MAX_QUEUE_COUNT_REACHED) {
-                return new Rejection(
-                        SubAck.QUOTA_EXCEEDED, reason, "Raise that limit, or use one queue with group_levels");
-            }
-            return new Rejection(
-                    SubAck.UNSPECIFIED_ERROR,
-                    reason,
-                    "Check the queue's status and the log; the client has to subscribe again");
-        }
-    }
-
     /** One topic of a SUBSCRIBE. Its outcome is null if it is granted. */
     record Request(String topic, CompletableFuture<@Nullable Rejection> outcome) {}
 
@@ -136,14 +102,15 @@ final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 Optional.ofNullable(subscriptions.remove(topic)).ifPresent(QueueSubscription::end);
-                context.reports().refusedSubscription(client, topic, rejection.reason);
+                context.reports().refusedSubscription(client, topic, rejection.reason());
                 if (!isLockedOut(topic)) {
-                    context.clients().refusedSubscription(client.toString(), topic, rejection.reason, rejection.advice);
+                    context.clients()
+                            .refusedSubscription(client.toString(), topic, rejection.reason(), rejection.advice());
                 }
-                session.refused(topic, rejection.reason);
-                reason = reason == null ? rejection.reason : reason;
+                session.refused(topic, rejection.reason());
+                reason = reason == null ? rejection.reason() : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
-                code = mqtt5 ? rejection.code : SubAck.UNSPECIFIED_ERROR;
+                code = mqtt5 ? rejection.code() : SubAck.UNSPECIFIED_ERROR;
             }
             codes.add(Byte.toUnsignedInt(code.byteValue()));
         }
@@ -158,20 +125,26 @@ final class ClientSubscriptions {
     }
 
     private @Nullable Rejection subscribe(String asked, Options options) {
-        Optional<QueueTopic> topic = QueueTopic.parse(asked);
-        if (topic.isEmpty()) {
-            return asked.matches("(?s)\\$(queue|q|share)/.*") ? Rejection.INVALID : Rejection.NO_QUEUE;
+        Access access = context.access().get();
+        Resolution resolution =
+                Resolution.of(asked, context.subscriptions()::groupedQueues, topic -> access.scopes(client, topic));
+        if (!(resolution instanceof Resolution.Resolved resolved)) {
+            return (Rejection) resolution;
         }
-        Set<QueueTopic.Scope> scopes = context.access().get().scopes(client, topic.get());
-        if (isDenied(topic.get(), scopes)) {
+        Set<QueueTopic.Scope> scopes = resolved.scopes(access.scopes(client, resolved.topic()));
+        if (isDenied(resolved.topic(), scopes)) {
             return Rejection.NOT_ALLOWED;
         }
         QueueSubscription known = subscriptions.get(asked);
-        if (known != null) {
+        if (known != null && known.resolved().equals(resolved)) {
             // The subscription stays attached to its queue (3.8.4).
             known.change(options);
+        } else if (known != null) {
+            // A plain filter has come to mean another queue.
+            known.unsubscribe();
+            subscriptions.put(asked, new QueueSubscription(window, resolved, options, scopes));
         } else if (subscriptions.size() < context.limits().subscriptions()) {
-            subscriptions.put(asked, new QueueSubscription(window, topic.get(), options, scopes));
+            subscriptions.put(asked, new QueueSubscription(window, resolved, options, scopes));
         } else {
             return Rejection.TOO_MANY;
         }
@@ -181,14 +154,31 @@ final class ClientSubscriptions {
     /** Checks the filter against an existing queue, or auto-creates a missing one. */
     private CompletableFuture<@Nullable Rejection> resolveQueue(String asked) {
         QueueTopic topic = Objects.requireNonNull(subscriptions.get(asked)).topic();
-        Optional<MessageQueueSettings> mismatched = context.subscriptions()
-                .settingsOf(topic.name())
-                .filter(queue -> queue.hasGroups() && topic.targetIn(queue).isEmpty());
+        MessageQueueSettings queue =
+                context.subscriptions().settingsOf(topic.name()).orElse(null);
         // A peer has granted the subscription already, and would only retry.
-        if (mismatched.isPresent() && !client.isInstance()) {
-            return CompletableFuture.completedFuture(Rejection.noGroup(mismatched.get()));
+        if (queue != null && topic.targetIn(queue).isEmpty() && !client.isInstance()) {
+            if (queue.hasGroups()) {
+                return CompletableFuture.completedFuture(Rejection.noGroup(topic, queue));
+            }
+            context.clients()
+                    .silentSubscription(
+                            client.toString(),
+                            asked,
+                            "that queue stores "
+                                    + Printable.of(queue.topicFilter().value()) + ", and has no groups",
+                            "Correct the subscription's queue name or filter");
         }
         if (!mayCreate(topic)) {
+            if (queue == null && topic.filter() != null && !topic.shared() && !client.isInstance()) {
+                context.clients()
+                        .silentSubscription(
+                                client.toString(),
+                                asked,
+                                "that queue does not exist, and the client may not create it",
+                                "Create the queue, or for auto-creation also allow "
+                                        + Printable.of(topic.filter().value()) + " in listener.rules");
+            }
             return CompletableFuture.completedFuture(null);
         }
         return context.subscriptions()
@@ -203,9 +193,12 @@ final class ClientSubscriptions {
     }
 
     private boolean isLockedOut(String asked) {
-        return QueueTopic.parse(asked)
-                .filter(topic -> context.access().get().locksOut(client, false, topic.aclTopic()))
-                .isPresent();
+        Stream<QueueTopic> topics = QueueTopic.parse(asked)
+                .map(Stream::of)
+                .orElseGet(() -> context.subscriptions().groupedQueues().stream()
+                        .filter(queue -> queue.servesDevices() && queue.groupSelectedBy(asked) != null)
+                        .flatMap(queue -> QueueTopic.parse("$queue/" + queue.name() + "/" + asked).stream()));
+        return topics.anyMatch(topic -> context.access().get().locksOut(client, false, topic.aclTopic()));
     }
 
     /** A queue stores all messages of its filter, so only a client that may subscribe to that filter may create it. */
@@ -230,7 +223,7 @@ final class ClientSubscriptions {
     /** Applies changed rules. Returns false if they deny a subscription. */
     boolean authorize(Access access) {
         for (QueueSubscription subscription : subscriptions.values()) {
-            Set<QueueTopic.Scope> scopes = access.scopes(client, subscription.topic());
+            Set<QueueTopic.Scope> scopes = subscription.resolved().scopes(access.scopes(client, subscription.topic()));
             // A change of the queue alone only silences a subscription.
             if (subscription.allow(scopes) && isDenied(subscription.topic(), scopes)) {
                 return false;
@@ -272,11 +265,28 @@ final class ClientSubscriptions {
         return unsuback.build();
     }
 
+    /** A device handles its commands in order, so the close counts as a failure only of the oldest one. */
     void endAll() {
+        QueueSubscription failed = window.awaitingAcknowledgements().stream()
+                .filter(this::readsAsDevice)
+                .findFirst()
+                .orElse(null);
+        if (failed != null) {
+            subscriptions.values().stream()
+                    .filter(other -> !other.equals(failed) && readsAsDevice(other))
+                    .forEach(QueueSubscription::unsubscribe);
+        }
         window.awaitingAcknowledgements().stream()
                 .filter(subscription -> !subscriptions.containsValue(subscription))
                 .forEach(QueueSubscription::end);
         subscriptions.values().forEach(QueueSubscription::end);
         subscriptions.clear();
+    }
+
+    private boolean readsAsDevice(QueueSubscription subscription) {
+        return context.subscriptions()
+                .settingsOf(subscription.topic().name())
+                .filter(MessageQueueSettings::servesDevices)
+                .isPresent();
     }
 }

@@ -1,13 +1,16 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
+import dev.mqttdq.queues.placement.Relays;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.handler.codec.mqtt.MqttReasonCodes;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,8 +43,23 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
 
     private final PacketIds packetIds;
 
+    private final ClientHandler connection;
+    private final long connectedAtNanos;
+
+    /** Null for a peer, which times its own clients. */
+    private final @Nullable AckTimer ackTimer;
+
+    /** Guarded by this. */
+    private boolean timing;
+
+    /** Guarded by this. */
+    private long sent;
+
     private record InFlight(
-            QueueSubscription subscription, @Nullable String messageId, Consumer<Boolean> onResponse) {}
+            long number,
+            QueueSubscription subscription,
+            @Nullable String messageId,
+            Consumer<Boolean> onResponse) {}
 
     /** The messages in flight by packet ID; guarded by this. */
     private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
@@ -64,7 +82,13 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     /** Guarded by this. */
     private @Nullable Runnable onInflight;
 
-    DeliveryWindow(Channel channel, ConnectRequest request, Session session, ListenerContext context) {
+    DeliveryWindow(
+            ClientHandler connection,
+            Channel channel,
+            ConnectRequest request,
+            Session session,
+            ListenerContext context) {
+        this.connection = connection;
         this.channel = channel;
         client = session.name();
         packetIds = session.packetIds();
@@ -74,10 +98,24 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
         reports = context.reports();
         wakeSoon = () -> channel.eventLoop().execute(this::wake);
         window = request.window();
+        connectedAtNanos = context.loop().nanoTime();
+        ackTimer = client.isInstance() ? null : new AckTimer(connection, context.subscriptions(), context.loop());
     }
 
     ClientName client() {
         return client;
+    }
+
+    /** See {@code Subscriber.connectionId}. */
+    String connectionId() {
+        return client.isInstance()
+                ? Relays.connectionIdOf(Objects.requireNonNull(client.username()))
+                : Long.toHexString(connectedAtNanos);
+    }
+
+    /** Thread-safe. */
+    void disconnect(MqttReasonCodes.Disconnect reason) {
+        channel.eventLoop().execute(() -> connection.disconnect(reason));
     }
 
     /** The client's capacity, allowing for the Subscription Identifier that may be added to a message. */
@@ -120,8 +158,12 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             unwritten++;
             packetIds.sent(packetId);
             resumable.remove(messageId);
-            inflight.put(packetId, new InFlight(subscription, messageId, delivery.onResponse()));
+            inflight.put(packetId, new InFlight(++sent, subscription, messageId, delivery.onResponse()));
             reportInflight();
+            if (!timing && ackTimer != null) {
+                timing = true;
+                ackTimer.start();
+            }
         }
         ChannelFuture written = channel.writeAndFlush(
                 QueueSubscription.packet(publish, packetId, options, Objects.equals(earlierId, packetId)));
@@ -183,6 +225,22 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     /** The subscriptions with messages in flight, including those that the client has unsubscribed. */
     synchronized List<QueueSubscription> awaitingAcknowledgements() {
         return inflight.values().stream().map(InFlight::subscription).distinct().toList();
+    }
+
+    /** See {@link AckTimer.Connection#pendingDeliveries}. */
+    synchronized List<AckTimer.Pending> pendingDeliveries() {
+        timing = !closed && !inflight.isEmpty();
+        if (!timing) {
+            return List.of();
+        }
+        Map<QueueSubscription, AckTimer.Pending> oldest = new LinkedHashMap<>();
+        for (InFlight message : inflight.values()) {
+            oldest.computeIfAbsent(
+                    message.subscription,
+                    own -> new AckTimer.Pending(
+                            message.number, own.topic().name(), message.number <= sent - unwritten));
+        }
+        return List.copyOf(oldest.values());
     }
 
     @Override

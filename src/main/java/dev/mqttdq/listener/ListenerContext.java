@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.consume.MissingSubscriptions;
 import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
@@ -38,6 +39,7 @@ record ListenerContext(
         UnsentBytes unsent,
         ListenerReports reports,
         ClientReports clients,
+        MissingSubscriptions missingSubscriptions,
         Sessions sessions,
         PublisherGate publishers,
         Routing routing,
@@ -74,6 +76,8 @@ record ListenerContext(
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
         PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
         routing.sources().beforeDrain(publishers::closeForDrain);
+        ClientReports clients =
+                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime());
         return new ListenerContext(
                 subscriptions,
                 access,
@@ -85,7 +89,8 @@ record ListenerContext(
                 incomplete,
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,
-                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime()),
+                clients,
+                new MissingSubscriptions(subscriptions, clients, loop),
                 sessions,
                 publishers,
                 routing,

@@ -1,6 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
+import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -17,6 +18,7 @@ import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttReasonCodes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -45,16 +47,17 @@ final class QueueSubscription implements Subscriber {
     static final int IDENTIFIER_BYTES = 5 + 2;
 
     private final DeliveryWindow window;
-    private final QueueTopic topic;
+    private final Resolution.Resolved resolved;
     private volatile Options options;
     private volatile boolean ended;
     private volatile Set<QueueTopic.Scope> allowed;
     private QueueSubscriptions.@Nullable Attachment attachment;
 
-    QueueSubscription(DeliveryWindow window, QueueTopic topic, Options options, Set<QueueTopic.Scope> allowed) {
+    QueueSubscription(
+            DeliveryWindow window, Resolution.Resolved resolved, Options options, Set<QueueTopic.Scope> allowed) {
         this.allowed = allowed;
         this.window = window;
-        this.topic = topic;
+        this.resolved = resolved;
         this.options = options;
     }
 
@@ -76,8 +79,12 @@ final class QueueSubscription implements Subscriber {
         options = changed;
     }
 
+    Resolution.Resolved resolved() {
+        return resolved;
+    }
+
     QueueTopic topic() {
-        return topic;
+        return resolved.topic();
     }
 
     /** Applies the ACL rules, and returns whether their result has changed. */
@@ -100,13 +107,23 @@ final class QueueSubscription implements Subscriber {
     /** Does nothing if it is already attached. */
     void attach(QueueSubscriptions subscriptions) {
         if (attachment == null) {
-            attachment = subscriptions.subscribe(topic, this);
+            attachment = subscriptions.subscribe(topic(), this);
         }
     }
 
     @Override
     public String clientId() {
         return window.client().clientId();
+    }
+
+    @Override
+    public String connectionId() {
+        return window.connectionId();
+    }
+
+    @Override
+    public void displace() {
+        window.disconnect(MqttReasonCodes.Disconnect.SESSION_TAKEN_OVER);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.key.Publisher;
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.MissingSubscriptions;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.PublishBudget;
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * What the listener knows of a client beyond one connection. A clean start resets the MQTT session state, but neither
  * the messages that are being stored nor the packet IDs. Confined to the listener's thread.
  */
-final class Session implements PublishQueue.Owner {
+final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
 
     private record Will(InboundPublish message, PublishBudget.Reservation memory) {}
 
@@ -155,7 +157,25 @@ final class Session implements PublishQueue.Owner {
 
     void subscribed(Map<String, Options> all) {
         subscriptions = all;
-        hasConsumed |= !all.isEmpty();
+        if (!all.isEmpty()) {
+            hasConsumed = true;
+            context.missingSubscriptions().subscribed(this);
+        }
+    }
+
+    @Override
+    public String displayName() {
+        return name.toString();
+    }
+
+    @Override
+    public boolean isConnected() {
+        return connection != null;
+    }
+
+    @Override
+    public List<String> ownGroups(MessageQueueSettings queue) {
+        return context.access().get().ownGroups(name, queue);
     }
 
     void disconnected(Duration expiry, Duration willDelay, Map<String, Integer> inFlight) {

@@ -254,6 +254,14 @@ final class MessageQueue implements Running, QueueOperations {
         return StoredMessages.answer(CompletableFuture.supplyAsync(request, loop::execute));
     }
 
+    CompletableFuture<Boolean> awaitsConsumer(String group) {
+        return store.groups(new GroupQuery(group, "", GroupQuery.Order.NAME, 1))
+                .thenApplyAsync(
+                        first -> first.stream().anyMatch(found -> found.group().equals(group))
+                                && dispatcher.consumersOf(group) == 0,
+                        loop::execute);
+    }
+
     private QueueGroups.Group view(GroupBacklog backlog) {
         return new QueueGroups.Group(
                 backlog.group(),

@@ -34,9 +34,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -371,6 +373,26 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         return registry.serving(name)
                 .map(QueueDefinition::settings)
                 .or(() -> Optional.ofNullable(instances.queuesOfPeers().get(name)));
+    }
+
+    /** Includes the declared queues, because a shared registry may still be loading. */
+    @Override
+    public List<MessageQueueSettings> groupedQueues() {
+        Map<String, MessageQueueSettings> byName = new TreeMap<>();
+        Stream.of(
+                        registry.byName().values().stream().map(QueueDefinition::settings),
+                        instances.queuesOfPeers().values().stream(),
+                        followed().queues().declared().values().stream().filter(queue -> !registry.isLoaded()))
+                .flatMap(Function.identity())
+                .filter(MessageQueueSettings::hasGroups)
+                .forEach(queue -> byName.putIfAbsent(queue.name(), queue));
+        return List.copyOf(byName.values());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> awaitsConsumer(String queue, String group) {
+        MessageQueue running = context.subscriptions().running(queue);
+        return running == null ? instances.awaitsConsumer(queue, group) : running.awaitsConsumer(group);
     }
 
     Relays relays() {

@@ -13,6 +13,7 @@ import dev.mqttdq.store.QueueCounters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -149,7 +150,7 @@ final class QueueStatus {
         if (queue.paused()) {
             found.add(Kind.PAUSED.with("paused: messages are stored but not delivered"));
         }
-        add(found, Kind.SILENT_SUBSCRIPTIONS, silentSubscriptions(queue.settings()));
+        Optional.ofNullable(dispatched.silentFinding).ifPresent(found::add);
         found.addAll(dispatched.findings);
         if (clockSteps.hasRecentLoss(false, nowNanos) && isKept(DropReason.CLOCK_STEP, queue)) {
             found.add(
@@ -159,23 +160,10 @@ final class QueueStatus {
             found.add(Kind.DEAD_LETTERS.with(
                     "undelivered messages are kept as dead letters; fix the cause and resend them"));
         }
-        if (!queue.settings().hasGroups() && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
+        if (queue.settings().expectsConsumers() && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
             found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
         }
         return found;
-    }
-
-    private @Nullable String silentSubscriptions(MessageQueueSettings settings) {
-        int silent = dispatched.silent.get();
-        if (silent == 0) {
-            return null;
-        }
-        String filter = settings.topicFilter().value();
-        if (settings.hasGroups()) {
-            return silent + " subscriptions receive nothing, because they do not name one whole group of " + filter
-                    + ", or the ACL denies some of their groups";
-        }
-        return silent + " subscriptions use a filter other than " + filter + " and receive nothing";
     }
 
     private static void add(List<QueueFinding> findings, Kind kind, @Nullable String message) {

@@ -10,6 +10,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.DispatchFixture;
 import dev.mqttdq.queues.dispatch.QueueTopic;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,24 @@ import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessTest {
+
+    private static final List<String> TOPICS =
+            List.of("d", "d/a", "d/b", "d/worker", "d/a/c", "d/b/c", "d/worker/c", "d/a/a", "d/a/c/c", "d/worker/c/c");
+    private static final List<String> FILTERS = List.of(
+            "#",
+            "d",
+            "d/#",
+            "d/+",
+            "d/+/c",
+            "d/+/c/#",
+            "d/a",
+            "d/a/#",
+            "d/a/c",
+            "d/a/c/#",
+            "d/a/+",
+            "d/b/#",
+            "d/worker/#",
+            "+/a/#");
 
     private static final ClientName WORKER = new ClientName("worker", "w-1");
     private static final ClientName NOBODY = new ClientName(null, "w-1");
@@ -175,24 +195,7 @@ class AccessTest {
     @Test
     void noSubscriptionReadsAGroupThatItsRulesDeny() {
         Random random = new Random(1);
-        List<String> topics = List.of(
-                "d", "d/a", "d/b", "d/worker", "d/a/c", "d/b/c", "d/worker/c", "d/a/a", "d/a/c/c", "d/worker/c/c");
-        List<String> filters = List.of(
-                "#",
-                "d",
-                "d/#",
-                "d/+",
-                "d/+/c",
-                "d/+/c/#",
-                "d/a",
-                "d/a/#",
-                "d/a/c",
-                "d/a/c/#",
-                "d/a/+",
-                "d/b/#",
-                "d/worker/#",
-                "+/a/#");
-        Supplier<String> anyFilter = () -> filters.get(random.nextInt(filters.size()));
+        Supplier<String> anyFilter = () -> FILTERS.get(random.nextInt(FILTERS.size()));
         Supplier<String> anySubscription = () -> random.nextInt(4) == 0 ? "$queue/q" : "$queue/q/" + anyFilter.get();
         MessageQueueSettings base = DispatchFixture.settings(Map.of());
         Set<QueueTopic.Scope> reached = EnumSet.noneOf(QueueTopic.Scope.class);
@@ -221,7 +224,7 @@ class AccessTest {
                     .targetIn(queue)
                     .filter(found -> scopes.contains(found.scope()))
                     .orElse(null);
-            for (String topic : topics) {
+            for (String topic : TOPICS) {
                 if (target != null
                         && queue.topicFilter().matches(topic)
                         && (target.group() == null || target.group().equals(queue.groupOf(topic)))) {
@@ -236,6 +239,50 @@ class AccessTest {
             }
         }
         assertThat(reached).contains(QueueTopic.Scope.ALL_GROUPS, QueueTopic.Scope.ONE_GROUP);
+    }
+
+    /** A subscription displaces the consumer of the group that it reads, so both need the same permission. */
+    @Test
+    void noDeviceReadsOrTakesOverAGroupThatItsRulesDeny() {
+        Random random = new Random(2);
+        Supplier<String> anyFilter = () -> FILTERS.get(random.nextInt(FILTERS.size()));
+        Set<String> reached = new TreeSet<>();
+        for (int round = 0; round < 3_000; round++) {
+            List<Rule> rules = Stream.generate(
+                            () -> List.of("$queue/q/", "$queue/+/", "").get(random.nextInt(3))
+                                    + anyFilter.get().replace("worker", "${username}"))
+                    .map(topic -> new Rule(random.nextInt(3) > 0, null, null, false, List.of(topic)))
+                    .limit(3)
+                    .toList();
+            MessageQueueSettings queue = DispatchFixture.settings(
+                            Map.of("groupLevels", 2, "consumers", MessageQueueSettings.ConsumerType.DEVICES))
+                    .named("q", new TopicFilter(random.nextBoolean() ? "d/#" : "d/+/c"));
+            String form = List.of("", "$queue/q/", "$share/q/").get(random.nextInt(3));
+            Access access = access(rules);
+            if (!(Resolution.of(form + anyFilter.get(), () -> List.of(queue), topic -> access.scopes(WORKER, topic))
+                    instanceof Resolution.Resolved resolved)) {
+                continue;
+            }
+            Set<QueueTopic.Scope> scopes = resolved.scopes(access.scopes(WORKER, resolved.topic()));
+            if (resolved.plain()) {
+                assertThat(scopes).as("whatever the queue becomes").containsOnly(QueueTopic.Scope.ONE_GROUP);
+            }
+            List<String> displaced =
+                    DispatchFixture.displacedGroups(queue, List.of("d/a", "d/b", "d/worker"), resolved.topic(), scopes);
+            assertThat(displaced).hasSizeLessThanOrEqualTo(1);
+            for (String topic : TOPICS) {
+                if (queue.topicFilter().matches(topic) && displaced.contains(queue.groupOf(topic))) {
+                    reached.add(form);
+                    assertThat(rules.stream()
+                                    .filter(rule -> decides(rule, topic))
+                                    .findFirst()
+                                    .map(Rule::allow))
+                            .as("%s takes %s with %s", resolved, topic, rules)
+                            .contains(true);
+                }
+            }
+        }
+        assertThat(reached).hasSize(3);
     }
 
     private static boolean decides(Rule rule, String topic) {

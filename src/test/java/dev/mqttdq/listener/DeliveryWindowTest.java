@@ -7,12 +7,14 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -52,15 +54,19 @@ class DeliveryWindowTest {
             1 << 20);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final DeliveryWindow window = new DeliveryWindow(
+            null,
             channel,
             new ConnectRequest(MqttMessageBuilders.connect()
                     .protocolVersion(MqttVersion.MQTT_5)
                     .clientId("c")
                     .build()),
-            new Session(new ClientName(null, "c"), new PacketIds(0, 0), context),
+            new Session(new ClientName(PeerListenerEndpoint.USERNAMES + "peer", "c"), new PacketIds(0, 0), context),
             context);
     private final QueueSubscription subscription = new QueueSubscription(
-            window, QueueTopic.parse("$queue/orders").orElseThrow(), new Options(0, false, false), Set.of());
+            window,
+            new Resolution.Resolved(QueueTopic.parse("$queue/orders").orElseThrow(), false),
+            new Options(0, false, false),
+            Set.of());
 
     @AfterEach
     void close() {

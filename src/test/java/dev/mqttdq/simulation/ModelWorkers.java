@@ -91,6 +91,11 @@ final class ModelWorkers {
             return OfferResult.SENT;
         }
 
+        @Override
+        public void displace() {
+            disconnect();
+        }
+
         /** Unsubscribes, finishes the running jobs, and disconnects. */
         void leave() {
             leaving = true;

@@ -7,6 +7,8 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.listener.ListenerAssembly;
+import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
@@ -64,6 +66,12 @@ final class ScriptedSite implements AutoCloseable {
     @Nullable
     QueueAssembly queues;
 
+    /** Null unless the settings also allow anonymous clients. */
+    @Nullable
+    ListenerAssembly listener;
+
+    private @Nullable SimulatedLoop listenerThread;
+
     /** If set, the next process reads it through a {@link MessageClock}, and was built when the simulation began. */
     @Nullable
     InstantSource systemClock;
@@ -111,15 +119,23 @@ final class ScriptedSite implements AutoCloseable {
         bridges = ScriptedBridges.start(
                 active, engine, process, scheduler, context, clock, systemClock == null ? clock : systemClock);
         if (!configuration.queues().declared().isEmpty()) {
+            Flows flows = new Flows(context.getBean(IntegrationFlowContext.class));
+            Network network = new Network(process);
             queues = QueueAssembly.of(
                     active,
                     engine,
                     new PartitionQueues(engine.logs(), clock, scheduler::nanoTime, () -> process, Runnable::run),
-                    new Flows(context.getBean(IntegrationFlowContext.class)),
-                    new Network(process),
+                    flows,
+                    network,
                     scheduler::nanoTime,
                     clock);
             queues.lifecycle().start();
+            if (configuration.queues().listener().allowAnonymous()) {
+                listenerThread = (SimulatedLoop) process.nextIoThread();
+                EventLoop loop = new EventLoop(listenerThread, "queue", "listener", "io", scheduler::nanoTime, process);
+                listener =
+                        new ListenerAssembly(active::current, queues, flows, engine.catalog(), network, loop, 16 << 20);
+            }
         }
     }
 
@@ -132,6 +148,11 @@ final class ScriptedSite implements AutoCloseable {
                 .property("mqtt-dq.node-name", "node")
                 .property("mqtt-dq.cluster.enabled", Boolean.toString(clustered))
                 .load();
+    }
+
+    /** Connects the client at the far end of the link to the listener. */
+    void accept(Link link) {
+        listenerThread.accept(link, listener);
     }
 
     void reload(String settings) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.listener.ListenerAssembly;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelPromise;
@@ -149,5 +150,17 @@ final class SimulatedLoop extends AbstractScheduledEventExecutor implements Even
     @SuppressWarnings("deprecation")
     public void shutdown() {
         throw new UnsupportedOperationException();
+    }
+
+    /** Connects the client at the far end of the link to a listener that runs on this loop. */
+    void accept(Link link, ListenerAssembly listener) {
+        execute(() -> {
+            SimulatedChannel channel = new SimulatedChannel(port -> link);
+            register(channel);
+            listener.accept(channel);
+            if (!channel.connect(channel.remoteAddress()).isSuccess()) {
+                channel.close();
+            }
+        });
     }
 }

@@ -193,14 +193,7 @@ final class SimulatedService implements ActiveConfiguration {
     /** Connects the client at the far end of the link to the listener. Does nothing while that is not running. */
     void accept(Link link) {
         if (listener != null && platform.isAlive()) {
-            listenerThread.execute(() -> {
-                SimulatedChannel channel = new SimulatedChannel(port -> link);
-                listenerThread.register(channel);
-                listener.accept(channel);
-                if (!channel.connect(channel.remoteAddress()).isSuccess()) {
-                    channel.close();
-                }
-            });
+            listenerThread.accept(link, listener);
         }
     }
 

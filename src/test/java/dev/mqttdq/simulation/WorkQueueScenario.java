@@ -27,7 +27,7 @@ abstract class WorkQueueScenario {
         site.close();
     }
 
-    static String queue(String settings) {
+    String queue(String settings) {
         return "queues.declare.q { topic_filter = \"d/#\", is_lastvalue = false, %s }".formatted(settings);
     }
 

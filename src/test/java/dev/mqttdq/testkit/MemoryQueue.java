@@ -303,13 +303,11 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        throw new UnsupportedOperationException("without groups");
+        // No message has a group, so none becomes due.
     }
 
     @Override
-    public void requestGroup(String group, boolean requested) {
-        throw new UnsupportedOperationException("without groups");
-    }
+    public void requestGroup(String group, boolean requested) {}
 
     @Override
     public CompletableFuture<List<GroupBacklog>> groups(GroupQuery query) {

@@ -14,6 +14,7 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Request;
+import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.catalog.MessageClock;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -146,6 +147,16 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
         return send(
                 queue,
                 request("GET", "/api/v5/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), new byte[0]));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> awaitsConsumer(String queue, String group) {
+        String path = "/api/v5/queue/" + queue + "/groups?limit=10&search="
+                + URLEncoder.encode(group, StandardCharsets.UTF_8);
+        return send(queue, request("GET", path, new byte[0]))
+                .thenApply(response -> response.status() == 200
+                        && JSON.readValue(response.body(), QueueGroups.class).data().stream()
+                                .anyMatch(found -> found.group().equals(group) && found.consumers() == 0));
     }
 
     static boolean isSubscribed(Response description) {

@@ -44,7 +44,7 @@ public record QueueNode(
         leaving = List.copyOf(leaving);
     }
 
-    /** The settings that decide on a subscription, under their keys in the configuration. */
+    /** The settings that other instances act on, under their keys in the configuration. */
     public static Map<String, Object> outline(MessageQueueSettings queue) {
         return Map.of(
                 "name",
@@ -55,6 +55,14 @@ public record QueueNode(
                 queue.lastValue(),
                 "group_levels",
                 queue.groupLevels(),
+                "consumers",
+                queue.servesDevices() ? "devices" : "",
+                "ack_timeout",
+                queue.ackTimeout().toMillis() + "ms",
+                "outcome_queue",
+                Objects.requireNonNullElse(queue.outcomeQueue(), ""),
+                "dead_letter_queue",
+                Objects.requireNonNullElse(queue.deadLetterQueue(), ""),
                 "renamed_from",
                 Objects.requireNonNullElse(queue.renamedFrom(), ""));
     }

@@ -14,6 +14,8 @@ public final class ClientProblems {
     public static final String PUBLISH_REFUSED = "publish_refused";
     public static final String PUBLISH_WAITING = "publish_waiting";
     public static final String SUBSCRIPTION_REFUSED = "subscription_refused";
+    public static final String SUBSCRIPTION_SILENT = "subscription_silent";
+    public static final String SUBSCRIPTION_MISSING = "subscription_missing";
 
     private static final long VISIBLE_NANOS = Duration.ofMinutes(5).toNanos();
 
@@ -41,6 +43,14 @@ public final class ClientProblems {
         if (group.size() > MAX_CLIENTS) {
             group.remove(group.keySet().iterator().next());
         }
+    }
+
+    public synchronized void remove(String client, String kind) {
+        groups.forEach((group, byClient) -> {
+            if (group.kind.equals(kind)) {
+                byClient.remove(client);
+            }
+        });
     }
 
     /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */

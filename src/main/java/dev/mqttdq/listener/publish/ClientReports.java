@@ -130,6 +130,36 @@ public final class ClientReports {
         show(client, ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
     }
 
+    /** The subscription is granted, because its queue may still be created or changed. */
+    public void silentSubscription(String client, String topic, String cause, String advice) {
+        String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
+                + " receives nothing: " + cause;
+        warnAndShow(client, ClientProblems.SUBSCRIPTION_SILENT, event, advice);
+    }
+
+    public void missingSubscription(String client, String queue, String group) {
+        String event = "client " + Printable.of(client)
+                + " asked to resume a session that has no subscription, and has not subscribed, while messages wait for "
+                + Printable.of(group) + " in queue " + Printable.of(queue);
+        warnAndShow(
+                client,
+                ClientProblems.SUBSCRIPTION_MISSING,
+                event,
+                "Restart that client, and make it subscribe at each connect");
+    }
+
+    public void subscribed(String client) {
+        problems.remove(client, ClientProblems.SUBSCRIPTION_MISSING);
+    }
+
+    public void acknowledgementTimedOut(String client, String queue) {
+        warn(
+                "ack_timeout",
+                "closed the connection of " + Printable.of(client)
+                        + ": it did not acknowledge a message within the ack_timeout of queue " + Printable.of(queue)
+                        + ". Its next connection gets the message again");
+    }
+
     public void stalled(String client, String topic, List<Destination> route, Duration waited) {
         String destinations = route.isEmpty()
                 ? "the listener"
@@ -142,8 +172,12 @@ public final class ClientReports {
                 waited.toSeconds(),
                 destinations);
         String advice = "Check the status of that destination; if it is ok, raise the heap size for large uploads";
-        warn(ClientProblems.PUBLISH_WAITING, event + ". " + advice);
-        show(client, ClientProblems.PUBLISH_WAITING, event, advice, false);
+        warnAndShow(client, ClientProblems.PUBLISH_WAITING, event, advice);
+    }
+
+    private void warnAndShow(String client, String kind, String event, String advice) {
+        warn(kind, event + ". " + advice);
+        show(client, kind, event, advice, false);
     }
 
     public void keepAliveExpired(String client) {

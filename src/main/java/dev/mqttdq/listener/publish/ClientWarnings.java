@@ -25,4 +25,10 @@ final class ClientWarnings implements RuntimeWarnings {
                 .map(problem -> problem.message() + ". " + problem.advice())
                 .toList();
     }
+
+    @Override
+    public boolean degradesStatus() {
+        return problems.recent(nanoTime.getAsLong()).stream()
+                .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING));
+    }
 }

@@ -28,6 +28,7 @@ public final class Consumer {
 
     private final QueueTopic topic;
     private final String clientId;
+    private final String connectionId;
     private @Nullable Subscriber subscriber;
 
     /** Null if it receives nothing. */
@@ -54,6 +55,11 @@ public final class Consumer {
     /** Whether it has a message that must stay its only one. */
     private boolean exclusive;
 
+    private boolean displaced;
+
+    /** How it got its group; null if it has displaced no other consumer. */
+    GroupProblems.@Nullable Takeover takeover;
+
     /** One delivery of a message. They are numbered from 1 for each consumer. */
     record Sent(long number, DeliveryState message, long atNanos) {}
 
@@ -61,10 +67,31 @@ public final class Consumer {
         this.topic = topic;
         this.subscriber = subscriber;
         clientId = subscriber.clientId();
+        connectionId = subscriber.connectionId();
     }
 
     String clientId() {
         return clientId;
+    }
+
+    QueueTopic topic() {
+        return topic;
+    }
+
+    boolean sharesConnectionWith(Consumer other) {
+        return clientId.equals(other.clientId) && connectionId.equals(other.connectionId);
+    }
+
+    /** Sends it nothing more, and closes its connection, which detaches it. */
+    void displace() {
+        displaced = true;
+        if (subscriber != null) {
+            subscriber.displace();
+        }
+    }
+
+    boolean isDisplaced() {
+        return displaced;
     }
 
     /** Decides what it reads under these settings. Returns false if its filter or the ACL allows nothing. */
@@ -110,7 +137,7 @@ public final class Consumer {
 
     /** How many more messages it is likely to accept. */
     int room(int window) {
-        if (blocked || exclusive) {
+        if (blocked || exclusive || displaced) {
             return 0;
         }
         return Math.max(0, Math.min(batchSize, window - inflight.size() - overdue.size()));

@@ -1,5 +1,6 @@
 package dev.mqttdq.queues.dispatch;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.queue.QueueFinding;
@@ -13,18 +14,23 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times the consumers' work. It enforces {@code ack_timeout}, and finds stalls for the status. It runs no timer while
- * the queue is idle. Confined to the queue's loop.
+ * Times the consumers' work. It enforces {@code ack_timeout} for workers, and finds stalls for the status. It runs no
+ * timer while the queue is idle. Confined to the queue's loop.
  */
 final class ConsumerWatch {
 
     /** As for a bridge. A longer {@code ack_timeout} replaces it. */
     private static final Duration STALL_LIMIT = Duration.ofSeconds(60);
 
+    /** For a group's consumer while a newer connection waits for the same group. */
+    private static final Duration SUCCESSOR_LIMIT = Duration.ofSeconds(10);
+
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private final TaskLoop loop;
     private final Redelivery redelivery;
+    private final Consumers consumers;
+    private final GroupProblems groupProblems;
     private final Dispatcher.Counters counters;
     private final java.util.function.Consumer<Consumer> onTimeout;
 
@@ -32,29 +38,44 @@ final class ConsumerWatch {
     private final Set<Consumer> busy = new LinkedHashSet<>();
 
     private long timeoutNanos;
+    private long stallLimitNanos;
+    private MessageQueueSettings.@Nullable ConsumerType consumerType;
     private @Nullable Future<?> timer;
 
     ConsumerWatch(
             TaskLoop loop,
             Redelivery redelivery,
+            Consumers consumers,
+            GroupProblems groupProblems,
             Dispatcher.Counters counters,
             java.util.function.Consumer<Consumer> onTimeout) {
         this.loop = loop;
         this.redelivery = redelivery;
+        this.consumers = consumers;
+        this.groupProblems = groupProblems;
         this.counters = counters;
         this.onTimeout = onTimeout;
     }
 
-    /** Applies to the messages in flight too. 0 disables the timeout. */
-    void setTimeout(Duration timeout) {
-        timeoutNanos = timeout.toNanos();
+    /** Applies to the messages in flight too. */
+    void reconfigure(MessageQueueSettings settings) {
+        consumerType = settings.consumers();
+        long configured = settings.ackTimeout().toNanos();
+        if (settings.servesDevices()) {
+            // The listener times a device, because it knows when the device could respond.
+            timeoutNanos = 0;
+            stallLimitNanos = STALL_LIMIT.toNanos() + configured;
+        } else {
+            timeoutNanos = configured;
+            stallLimitNanos = Math.max(STALL_LIMIT.toNanos(), configured);
+        }
         if (timer != null) {
             timer.cancel(false);
             check();
         }
     }
 
-    /** Call it whenever a consumer is offered a message. */
+    /** Call it whenever a consumer is offered a message, or takes over a group. */
     void watch(Consumer consumer) {
         busy.add(consumer);
         if (timer == null) {
@@ -95,24 +116,15 @@ final class ConsumerWatch {
         }
         counters.findings = findings(now);
         timer = null;
-        if (!busy.isEmpty() || redelivery.isRetrying()) {
+        if (!busy.isEmpty() || redelivery.isRetrying() || !counters.findings.isEmpty()) {
             schedule();
         }
     }
 
     private List<QueueFinding> findings(long now) {
         Map<QueueFinding.Kind, QueueFinding> found = new EnumMap<>(QueueFinding.Kind.class);
-        long limit = Math.max(STALL_LIMIT.toNanos(), timeoutNanos);
-        for (Consumer consumer : busy) {
-            if (consumer.stalledNanos(now) > limit) {
-                found.computeIfAbsent(
-                        consumer.group() == null ? QueueFinding.Kind.STALLED : QueueFinding.Kind.GROUP_STALLED,
-                        kind -> kind.with("consumer " + Printable.of(consumer.clientId())
-                                + " has not acknowledged a message for over "
-                                + Duration.ofNanos(limit).toSeconds()
-                                + " s; restart it if it hangs, or set ack_timeout above the longest job"));
-            }
-        }
+        groupProblems.addFindings(found);
+        busy.forEach(consumer -> addStall(consumer, consumer.stalledNanos(now), found));
         String failure = redelivery.lastingFailure();
         if (failure != null) {
             String effect = redelivery.isFull()
@@ -123,5 +135,37 @@ final class ConsumerWatch {
                     kind -> kind.with(effect + " (" + Printable.of(failure) + "); check that consumer"));
         }
         return List.copyOf(found.values());
+    }
+
+    private void addStall(Consumer consumer, long stalledNanos, Map<QueueFinding.Kind, QueueFinding> found) {
+        // An absent device is normal. A newer connection shows that it is back, and waits behind its old one.
+        boolean blocksSuccessor =
+                consumerType == null && stalledNanos > SUCCESSOR_LIMIT.toNanos() && consumers.hasSuccessor(consumer);
+        if (stalledNanos > stallLimitNanos) {
+            found.computeIfAbsent(
+                    kindOfStall(consumer, blocksSuccessor), kind -> kind.with(describe(consumer, stallLimitNanos)));
+        } else if (blocksSuccessor) {
+            found.computeIfAbsent(
+                    QueueFinding.Kind.GROUP_STALLED, kind -> kind.with(describe(consumer, SUCCESSOR_LIMIT.toNanos())));
+        }
+    }
+
+    private QueueFinding.Kind kindOfStall(Consumer consumer, boolean blocksSuccessor) {
+        if (consumer.group() == null || consumerType == MessageQueueSettings.ConsumerType.WORKERS) {
+            return QueueFinding.Kind.STALLED;
+        }
+        return blocksSuccessor ? QueueFinding.Kind.GROUP_FAILING : QueueFinding.Kind.GROUP_STALLED;
+    }
+
+    private String describe(Consumer consumer, long limitNanos) {
+        String stall = "consumer " + Printable.of(consumer.clientId()) + " has not acknowledged a message for over "
+                + Duration.ofNanos(limitNanos).toSeconds() + " s";
+        String advice = "restart it if it hangs, or set ack_timeout above the longest job";
+        String group = consumer.group();
+        if (group == null) {
+            return stall + "; " + advice;
+        }
+        return stall + ", so group " + Printable.of(group) + " waits; "
+                + (consumerType == null ? GroupProblems.DEVICE_ADVICE : advice);
     }
 }

@@ -1,6 +1,8 @@
 package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.PartitionQueue;
 import java.util.Collection;
 import java.util.Collections;
@@ -11,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -25,6 +28,9 @@ final class Consumers {
 
     /** Accepts every consumer, without the cost of testing each. */
     static final Predicate<Consumer> ANY = consumer -> true;
+
+    /** A whole fleet can be silent, and each of its connects updates the finding. */
+    private static final int MAX_EXAMINED = 100;
 
     private final PartitionQueue store;
     private final RandomGenerator random;
@@ -56,6 +62,7 @@ final class Consumers {
 
     void reconfigure(MessageQueueSettings next) {
         boolean sameTargets = next.groupLevels() == settings.groupLevels()
+                && next.servesDevices() == settings.servesDevices()
                 && next.topicFilter().equals(settings.topicFilter());
         settings = next;
         Stream.concat(pools.keySet().stream(), silent.stream())
@@ -132,6 +139,40 @@ final class Consumers {
 
     int silent() {
         return silent.size();
+    }
+
+    /** Names one of the silent subscriptions; null if there is none. */
+    @Nullable
+    QueueFinding silentFinding() {
+        if (silent.isEmpty()) {
+            return null;
+        }
+        Optional<Consumer> related = silent.stream()
+                .limit(MAX_EXAMINED)
+                .filter(consumer -> consumer.topic().overlaps(settings))
+                .findFirst();
+        Consumer example = related.orElse(silent.iterator().next());
+        String filter = settings.topicFilter().value();
+        String cause = settings.hasGroups()
+                ? " subscriptions receive nothing, because they do not name one whole group of " + filter
+                        + ", or the ACL denies some of their groups"
+                : " subscriptions use a filter other than " + filter + " and receive nothing";
+        // A client that asks for none of this queue's topics misses none of its messages.
+        QueueFinding.Severity severity =
+                related.isPresent() ? QueueFinding.Severity.WARNING : QueueFinding.Severity.NOTICE;
+        return QueueFinding.Kind.SILENT_SUBSCRIPTIONS.with(
+                severity,
+                silent.size() + cause + ", such as "
+                        + Printable.of(example.topic().topic()) + " of " + Printable.of(example.clientId()));
+    }
+
+    /** Whether another connection has subscribed to this consumer's group after it. */
+    boolean hasSuccessor(Consumer consumer) {
+        Pool own = byGroup.get(consumer.group());
+        return own != null
+                && own.all.stream()
+                        .dropWhile(other -> !other.equals(consumer))
+                        .anyMatch(other -> !other.sharesConnectionWith(consumer));
     }
 
     boolean anyReadsOneGroup() {

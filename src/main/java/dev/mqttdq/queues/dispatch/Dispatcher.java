@@ -14,6 +14,8 @@ import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages.Place;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +29,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a queue's messages from the store, and sends each to one consumer at a time. {@link Redelivery} decides what
@@ -52,6 +55,7 @@ public final class Dispatcher {
     private final Consumers consumers;
     private final Redelivery redelivery;
     private final ConsumerWatch watch;
+    private final GroupProblems groupProblems;
 
     /** The consumers that have unsubscribed and may still acknowledge, with the timers of their grace periods. */
     private final Map<Consumer, Future<?>> leaving = new LinkedHashMap<>();
@@ -72,6 +76,8 @@ public final class Dispatcher {
 
         /** The current stalls and retries. */
         public volatile List<QueueFinding> findings = List.of();
+
+        public volatile @Nullable QueueFinding silentFinding;
     }
 
     /**
@@ -94,9 +100,10 @@ public final class Dispatcher {
         this.counters = counters;
         loop = context.loop();
         consumers = new Consumers(settings, store, context.random());
-        redelivery = new Redelivery(settings, store, context, consumers, this::proceed);
-        watch = new ConsumerWatch(loop, redelivery, counters, this::timedOut);
-        watch.setTimeout(settings.ackTimeout());
+        groupProblems = new GroupProblems(loop::nanoTime);
+        redelivery = new Redelivery(settings, store, context, consumers, groupProblems, this::proceed);
+        watch = new ConsumerWatch(loop, redelivery, consumers, groupProblems, counters, this::timedOut);
+        watch.reconfigure(settings);
     }
 
     /** Applies new settings from the next message on. */
@@ -104,13 +111,17 @@ public final class Dispatcher {
         settings = next;
         consumers.reconfigure(next);
         redelivery.reconfigure(next);
-        watch.setTimeout(next.ackTimeout());
+        watch.reconfigure(next);
+        List<Consumer> newestFirst = new ArrayList<>(consumers.receiving());
+        Collections.reverse(newestFirst);
+        newestFirst.forEach(this::takeOverGroup);
         countConsumers();
         proceed();
     }
 
     public void attach(Consumer consumer) {
         consumers.add(consumer);
+        takeOverGroup(consumer);
         countConsumers();
         capacityChanged(consumer);
     }
@@ -118,8 +129,27 @@ public final class Dispatcher {
     /** Applies a change of what the ACL allows the consumer. */
     public void rebind(Consumer consumer) {
         consumers.rebind(consumer);
+        takeOverGroup(consumer);
         countConsumers();
         capacityChanged(consumer);
+    }
+
+    /** Makes a device the only consumer of its group. The others return their messages when their connections close. */
+    private void takeOverGroup(Consumer device) {
+        String group = device.group();
+        if (!settings.servesDevices() || group == null || device.isDisplaced()) {
+            return;
+        }
+        List<Consumer> others = Stream.concat(consumers.of(group), leaving.keySet().stream())
+                .filter(other ->
+                        group.equals(other.group()) && !other.isDisplaced() && !other.sharesConnectionWith(device))
+                .toList();
+        for (Consumer previous : others) {
+            previous.displace();
+            consumers.update(previous);
+            groupProblems.displaced(group, previous, device);
+            watch.watch(device);
+        }
     }
 
     /** Sends the consumer no more, and detaches it when it has finished or {@code unsubscribe_grace} has passed. */
@@ -142,13 +172,18 @@ public final class Dispatcher {
             graceTimer.cancel(false);
         }
         boolean hadOverdue = !consumer.pendingOverdue().isEmpty();
+        long timeoutNanos = settings.ackTimeout().toNanos();
+        boolean timedOut = timeoutNanos > 0 && consumer.workingNanos(loop.nanoTime()) >= timeoutNanos;
         List<DeliveryState> messages = consumer.abandon();
         counters.inflight.addAndGet(-messages.size());
-        if (consumers.remove(consumer)) {
-            countConsumers();
+        boolean subscribed = consumers.remove(consumer);
+        countConsumers();
+        if (subscribed && !settings.servesDevices()) {
             redelivery.disconnected(consumer, messages, messages.size() == 1 && !hadOverdue);
+        } else if (subscribed && !hadOverdue) {
+            messages.forEach(message -> redelivery.deviceDisconnected(consumer, message, timedOut));
         } else {
-            redelivery.unsubscribed(messages);
+            redelivery.requeueWithoutFailure(messages);
         }
         proceed();
     }
@@ -164,6 +199,7 @@ public final class Dispatcher {
     private void countConsumers() {
         counters.consumers.set(consumers.receiving().size());
         counters.silent.set(consumers.silent());
+        counters.silentFinding = consumers.silentFinding();
     }
 
     /** Stops dispatching, and runs the callback once no message is in flight. */
@@ -348,7 +384,12 @@ public final class Dispatcher {
                 continue;
             }
             watch.watch(consumer);
-            switch (offerTo(consumer, state, id, message)) {
+            OfferResult result = offerTo(consumer, state, id, message);
+            if (settings.servesDevices() && (result == OfferResult.TOO_LARGE || result == OfferResult.OWN_MESSAGE)) {
+                redelivery.deviceCannotReceive(consumer, state, result);
+                return;
+            }
+            switch (result) {
                 case SENT -> {
                     state.attempts++;
                     state.awaitsIdleConsumer = false;

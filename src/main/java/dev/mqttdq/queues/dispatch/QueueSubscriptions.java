@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.message.BridgeMessage;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,16 @@ public interface QueueSubscriptions {
         return Optional.empty();
     }
 
+    /** The queues with groups that this instance knows, wherever they run. */
+    default List<MessageQueueSettings> groupedQueues() {
+        return List.of();
+    }
+
+    /** Whether a group has a backlog and no consumer. Fails if the queue's owner does not respond. */
+    default CompletableFuture<Boolean> awaitsConsumer(String queue, String group) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /** Controls a subscription. Each method may be called repeatedly. */
     interface Attachment {
 
@@ -56,6 +67,14 @@ public interface QueueSubscriptions {
 
         /** The client's id, for logs. */
         String clientId();
+
+        /** With the client ID, it identifies the client's connection, also if a peer relays the subscription. */
+        default String connectionId() {
+            return "";
+        }
+
+        /** Closes the client's connection, and so this subscription, because another has taken over its group. */
+        default void displace() {}
 
         /** What the ACL allows it to read. */
         default Set<QueueTopic.Scope> scopes() {

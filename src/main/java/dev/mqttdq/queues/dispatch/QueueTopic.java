@@ -2,7 +2,6 @@ package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.FilterLevels;
-import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +52,11 @@ public record QueueTopic(
         return Optional.empty();
     }
 
+    /** A plain filter as a subscription to a queue. The shared form delivers on the original topics too. */
+    public static Optional<QueueTopic> ofPlain(String queue, String filter) {
+        return parse("$share/" + queue + "/" + filter);
+    }
+
     private static Optional<QueueTopic> withFilter(String topic, String name, String filter, boolean shared) {
         if (!valid(filter)) {
             return Optional.empty();
@@ -75,30 +79,26 @@ public record QueueTopic(
 
     /** What it reads from a queue with these settings; empty if its filter does not fit. */
     public Optional<Target> targetIn(MessageQueueSettings queue) {
-        if (filter == null
-                || filter.equals(queue.topicFilter())
-                || shared && covers(filter, queue.topicFilter().value())) {
+        // A consumer of the whole queue would take the commands of absent devices.
+        if (selectsAllOf(queue) && !queue.servesDevices()) {
             return Optional.of(new Target(queue.hasGroups() ? Scope.ALL_GROUPS : Scope.UNGROUPED, null));
         }
-        String group = queue.groupOf(filter.value());
-        if (group == null || group.contains("+") || group.contains("#")) {
-            return Optional.empty();
-        }
-        String accepted = acceptedTopics(queue, group);
-        if (covers(queue.topicFilter(), accepted) && covers(filter, accepted)) {
-            return Optional.of(new Target(Scope.ONE_GROUP, group));
-        }
-        return Optional.empty();
+        return Optional.ofNullable(filter)
+                .map(own -> queue.groupSelectedBy(own.value()))
+                .map(group -> new Target(Scope.ONE_GROUP, group));
     }
 
-    /** The queue's filter, with the group in place of its first levels. */
-    private static String acceptedTopics(MessageQueueSettings queue, String group) {
-        if (group.split("/", -1).length < queue.groupLevels()) {
-            return group;
-        }
-        String all = queue.topicFilter().value();
-        String first = MessageGroups.of(all, queue.groupLevels());
-        return first.endsWith("#") ? group + "/#" : group + all.substring(first.length());
+    public boolean selectsAllOf(MessageQueueSettings queue) {
+        return filter == null
+                || filter.equals(queue.topicFilter())
+                || shared && covers(filter, queue.topicFilter().value());
+    }
+
+    /** Whether its filter matches any topic that the queue stores. */
+    public boolean overlaps(MessageQueueSettings queue) {
+        return filter == null
+                || new FilterLevels(filter.value())
+                        .overlaps(new FilterLevels(queue.topicFilter().value()));
     }
 
     private static boolean covers(TopicFilter wide, String narrow) {

@@ -3,6 +3,8 @@ package dev.mqttdq.queues.dispatch;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
+import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.Settlement;
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * message that the consumer could start, or a disconnect while it was the consumer's only message. A disconnect with
  * several messages proves nothing, so they become <em>suspects</em>, which are tried alone.
  *
+ * <p>With {@code consumers = devices}, a message has one consumer, and only a rejection delays it.
+ *
  * <p>Confined to the queue's loop.
  */
 final class Redelivery {
@@ -46,6 +50,7 @@ final class Redelivery {
     private final Dispatcher.Context context;
     private final TaskLoop loop;
     private final Consumers consumers;
+    private final GroupProblems groupProblems;
     private final Runnable onRetryDue;
 
     /** The messages that were offered but not consumed, the oldest entry first. */
@@ -65,11 +70,13 @@ final class Redelivery {
             PartitionQueue store,
             Dispatcher.Context context,
             Consumers consumers,
+            GroupProblems groupProblems,
             Runnable onRetryDue) {
         this.settings = settings;
         this.store = store;
         this.context = context;
         this.consumers = consumers;
+        this.groupProblems = groupProblems;
         this.onRetryDue = onRetryDue;
         loop = context.loop();
     }
@@ -85,6 +92,7 @@ final class Redelivery {
             message = new DeliveryState(stored.offset(), context.sent().mayHaveDelivered(stored) ? 1 : 0);
         }
         message.group = settings.groupOf(stored.message().topic());
+        groupProblems.dispatching(message);
         return message;
     }
 
@@ -101,6 +109,25 @@ final class Redelivery {
 
     void rejected(Consumer consumer, DeliveryState message) {
         failed(consumer, message, "rejected it", true);
+    }
+
+    /** The connection of a device has closed. Its next one gets the message at once. */
+    void deviceDisconnected(Consumer device, DeliveryState message, boolean timedOut) {
+        message.failures++;
+        String cause = device.clientId()
+                + (timedOut ? " did not acknowledge it in time" : " disconnected without acknowledging it");
+        if (!finishIfDone(message, cause)) {
+            groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_FAILING, cause);
+            requeue(message);
+        }
+    }
+
+    /** No other consumer can take the message, so this counts as a rejection. */
+    void deviceCannotReceive(Consumer device, DeliveryState message, OfferResult reason) {
+        String event = reason == OfferResult.TOO_LARGE
+                ? "has a Maximum Packet Size below its size"
+                : "published it, and subscribes with No Local";
+        failed(device, message, event, true);
     }
 
     /** @param messages all that the consumer had in flight. Only the oldest can have failed. */
@@ -121,8 +148,12 @@ final class Redelivery {
         }
         String cause = consumer.clientId() + " " + event;
         if (!finishIfDone(message, cause)) {
-            if (reported) {
+            if (settings.servesDevices()) {
+                groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_FAILING, cause);
+            } else if (reported) {
                 report(message, cause);
+            } else {
+                groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_STALLED, cause);
             }
             offerToOthers(consumer, message);
         }
@@ -173,7 +204,9 @@ final class Redelivery {
         if (finishIfDone(message, cause)) {
             return;
         }
-        if (message.waits > 1 && consumer.group() == null) {
+        if (consumer.group() != null) {
+            groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_FAILING, cause);
+        } else if (message.waits > 1) {
             report(message, cause);
         }
         boolean worthAnotherConsumer = !message.hasFailedWidely() && consumers.hasRoom(message.group, Consumers.ANY);
@@ -188,8 +221,8 @@ final class Redelivery {
         }
     }
 
-    /** Requeues the messages of a consumer that has unsubscribed, which is no failure. */
-    void unsubscribed(List<DeliveryState> messages) {
+    /** For a consumer that has unsubscribed, or a device that was stuck on an earlier message. */
+    void requeueWithoutFailure(List<DeliveryState> messages) {
         inStoredOrder(messages).forEach(this::requeue);
     }
 
@@ -343,6 +376,7 @@ final class Redelivery {
 
     private void forget(long offset) {
         histories.remove(offset);
+        groupProblems.settled(offset);
         retries.remove(offset);
     }
 

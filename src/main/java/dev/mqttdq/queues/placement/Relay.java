@@ -17,6 +17,7 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -171,6 +172,12 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
 
     @Override
     public void disconnected(RemoteException reason) {
+        if (reason.code() == ReasonCodes.SESSION_TAKEN_OVER) {
+            // A reconnect would take the group back from the device's new connection.
+            consumer.displace();
+            end();
+            return;
+        }
         relays.failed(
                 this,
                 topic.name(),

@@ -49,8 +49,14 @@ public final class Relays implements RuntimeWarnings {
     }
 
     public Relay open(PeerListenerEndpoint endpoint, Relay.RelayedConsumer consumer) {
-        String username = PeerListenerEndpoint.USERNAMES + node + "/" + opened.incrementAndGet();
+        String username = PeerListenerEndpoint.USERNAMES + node + "/" + opened.incrementAndGet() + "/"
+                + consumer.consumer().connectionId();
         return new Relay(endpoint, username, consumer, this, network, nanoTime);
+    }
+
+    /** The connection ID of the client for which a peer's relay has this user name. */
+    public static String connectionIdOf(String username) {
+        return username.substring(username.lastIndexOf('/') + 1);
     }
 
     /** All connections to one peer share a log. */

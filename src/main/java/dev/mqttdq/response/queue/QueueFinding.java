@@ -30,6 +30,8 @@ public record QueueFinding(String kind, String severity, String message) {
         SILENT_SUBSCRIPTIONS(Severity.WARNING),
         STALLED(Severity.WARNING),
         RETRYING(Severity.WARNING),
+        GROUP_FAILING(Severity.WARNING),
+        GROUP_CONTESTED(Severity.WARNING),
         DEAD_LETTERS(Severity.WARNING),
         NO_CONSUMERS(Severity.NOTICE),
         RETENTION(Severity.NOTICE),
@@ -44,7 +46,11 @@ public record QueueFinding(String kind, String severity, String message) {
         }
 
         public QueueFinding with(String message) {
-            return new QueueFinding(label(), severity.label(), message);
+            return with(severity, message);
+        }
+
+        public QueueFinding with(Severity other, String message) {
+            return new QueueFinding(label(), other.label(), message);
         }
     }
 

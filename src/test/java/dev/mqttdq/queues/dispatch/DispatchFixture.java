@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
@@ -119,6 +120,31 @@ public final class DispatchFixture {
         byte[] payload = "payload".getBytes(StandardCharsets.UTF_8);
         store.append(new BridgeMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.toEpochMilli(), properties));
         loop.run();
+    }
+
+    /** The groups whose devices lose their connection when another client subscribes. */
+    public static List<String> displacedGroups(
+            MessageQueueSettings queue, List<String> groups, QueueTopic topic, Set<QueueTopic.Scope> scopes) {
+        record Device(String clientId, Set<QueueTopic.Scope> scopes, List<String> displaced) implements Subscriber {
+            @Override
+            public void displace() {
+                displaced.add(clientId);
+            }
+
+            @Override
+            public OfferResult offer(Delivery delivery, Runnable onCapacity) {
+                return OfferResult.NO_ROOM;
+            }
+        }
+        Dispatcher dispatcher = new DispatchFixture().dispatcher;
+        dispatcher.reconfigure(queue);
+        List<String> displaced = new ArrayList<>();
+        for (String group : groups) {
+            QueueTopic own = QueueTopic.ofPlain("q", queue.filterOf(group)).orElseThrow();
+            dispatcher.attach(new Consumer(own, new Device(group, Set.of(QueueTopic.Scope.ONE_GROUP), displaced)));
+        }
+        dispatcher.attach(new Consumer(topic, new Device("other", scopes, displaced)));
+        return displaced;
     }
 
     Client client(String name) {

@@ -1,0 +1,136 @@
+package dev.mqttdq.queues.dispatch;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.queue.QueueFinding;
+import dev.mqttdq.response.queue.QueueFinding.Kind;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names the groups whose own consumers keep failing one message, or keep displacing each other. Confined to the queue's
+ * loop.
+ */
+final class GroupProblems {
+
+    static final String DEVICE_ADVICE = "if its consumers are devices, set consumers = devices on the queue";
+
+    private static final int REPORTED_FAILURES = 3;
+    private static final int REPORTED_TAKEOVERS = 4;
+    private static final int MAX_FAILURES = 32;
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    /** After this time without another failure, the device counts as absent. */
+    private static final Duration FAILURE_SHOWN = Duration.ofMinutes(10);
+
+    private static final Duration TAKEOVER_SHOWN = Duration.ofMinutes(2);
+
+    /** No device sleeps or restarts this often. */
+    private static final Duration RAPID_TAKEOVER = Duration.ofSeconds(2);
+
+    /** @param streak the consecutive takeovers that suggest two live clients */
+    record Takeover(String displacedClientId, long atNanos, int streak) {}
+
+    private record Failure(String group, long offset, Kind kind, String text, long untilNanos) {}
+
+    private final LongSupplier nanoTime;
+
+    /** The latest first. */
+    private final Deque<Failure> failures = new ArrayDeque<>(0);
+
+    private @Nullable QueueFinding contested;
+    private long contestedUntilNanos;
+
+    GroupProblems(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Reports a message that has failed often enough. */
+    void failed(MessageQueueSettings settings, DeliveryState message, Kind kind, String cause) {
+        String group = message.group;
+        if (group == null || message.failures < REPORTED_FAILURES) {
+            return;
+        }
+        String text = "group " + Printable.of(group) + " has failed one message " + message.failures + " times ("
+                + Printable.of(cause) + "); " + advice(settings);
+        settled(message.offset);
+        long until =
+                nanoTime.getAsLong() + FAILURE_SHOWN.plus(settings.ackTimeout()).toNanos();
+        failures.addFirst(new Failure(group, message.offset, kind, text, until));
+        if (failures.size() > MAX_FAILURES) {
+            failures.removeLast();
+        }
+    }
+
+    private static String advice(MessageQueueSettings settings) {
+        if (settings.consumers() == null) {
+            return DEVICE_ADVICE;
+        }
+        if (settings.maxDeliveries() < 0) {
+            return "check that client, or set max_deliveries so that the group continues";
+        }
+        return "check that client; after " + settings.maxDeliveries()
+                + " failures the message is dead-lettered, and the group continues";
+    }
+
+    void settled(long offset) {
+        if (!failures.isEmpty()) {
+            failures.removeIf(failure -> failure.offset == offset);
+        }
+    }
+
+    /** A group's next message shows that the store has dropped the failing one. */
+    void dispatching(DeliveryState message) {
+        if (!failures.isEmpty()) {
+            failures.removeIf(failure -> failure.group.equals(message.group) && failure.offset != message.offset);
+        }
+    }
+
+    /** One device that returns also displaces its old connection, but slowly, and never with an earlier client ID. */
+    void displaced(String group, Consumer previous, Consumer next) {
+        long now = nanoTime.getAsLong();
+        Takeover last = previous.takeover;
+        int streak = 1;
+        if (last != null) {
+            boolean alternates = next.clientId().equals(last.displacedClientId)
+                    && !next.clientId().equals(previous.clientId());
+            if (alternates || now - last.atNanos < RAPID_TAKEOVER.toNanos()) {
+                streak += last.streak;
+            }
+        }
+        next.takeover = new Takeover(previous.clientId(), now, streak);
+        if (streak >= REPORTED_TAKEOVERS) {
+            contested = Kind.GROUP_CONTESTED.with("clients " + Printable.of(previous.clientId()) + " and "
+                    + Printable.of(next.clientId()) + " keep displacing each other from group " + Printable.of(group)
+                    + ", so each misses some messages; give each client a group of its own");
+            contestedUntilNanos = now + TAKEOVER_SHOWN.toNanos();
+        }
+    }
+
+    void addFindings(Map<Kind, QueueFinding> found) {
+        long now = nanoTime.getAsLong();
+        failures.removeIf(failure -> now - failure.untilNanos >= 0);
+
+        failures.stream()
+                .collect(Collectors.groupingBy(Failure::kind))
+                .forEach((kind, ofKind) -> found.put(kind, kind.with(describe(ofKind))));
+        if (contested != null && now - contestedUntilNanos < 0) {
+            found.put(Kind.GROUP_CONTESTED, contested);
+        }
+    }
+
+    private static String describe(List<Failure> failures) {
+        String others = failures.stream()
+                .limit(MAX_NAMED_GROUPS)
+                .skip(1)
+                .map(failure -> Printable.of(failure.group))
+                .collect(Collectors.joining(", "));
+        return failures.get(0).text + (others.isEmpty() ? "" : " (also failing: " + others + ")");
+    }
+}
