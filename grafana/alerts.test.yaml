@@ -874,3 +874,19 @@ tests:
           - {labels: '{alertname="MqttDqQueueDeadLetters", queue="failing"}', value: 1}
           - {labels: '{alertname="MqttDqQueueMessageStuck", queue="failing"}', value: 1}
           - {labels: '{alertname="MqttDqQueueNotConsumed", queue="plain"}', value: 1}
+
+  - name: a grouped queue without consumers alerts only if it is for workers
+    interval: 1m
+    input_series:
+      - {series: 'mqtt_dq_queue_subscribers{instance="a", queue="jobs"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_messages{instance="a", queue="jobs"}', values: 5x730}
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="jobs"}', values: 2x730}
+      - {series: 'mqtt_dq_queue_for_workers{instance="a", queue="jobs"}', values: 1x730}
+      - {series: 'mqtt_dq_queue_subscribers{instance="a", queue="commands"}', values: 0x730}
+      - {series: 'mqtt_dq_queue_messages{instance="a", queue="commands"}', values: 5x730}
+      - {series: 'mqtt_dq_queue_group_levels{instance="a", queue="commands"}', values: 2x730}
+      - {series: 'mqtt_dq_queue_for_workers{instance="a", queue="commands"}', values: 0x730}
+    promql_expr_test:
+      - eval_time: 725m
+        expr: count by (queue) (ALERTS{alertname="MqttDqQueueNotConsumed", alertstate="firing"})
+        exp_samples: [{labels: '{queue="jobs"}', value: 1}]

@@ -279,7 +279,7 @@ groups:
           mqtt_dq_queue_oldest_age_seconds > 900
           and on (instance, queue) mqtt_dq_queue_subscribers > 0
           and on (instance, queue) increase(mqtt_dq_queue_acked_total[15m]) == 0
-          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
+          unless on (instance, queue) (mqtt_dq_queue_group_levels > 0 unless mqtt_dq_queue_for_workers == 1)
         for: 5m
         labels:
           severity: warning
@@ -311,7 +311,7 @@ groups:
       - alert: MqttDqQueueNotConsumed
         expr: >-
           mqtt_dq_queue_subscribers == 0 and on (instance, queue) mqtt_dq_queue_messages > 0
-          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
+          unless on (instance, queue) (mqtt_dq_queue_group_levels > 0 unless mqtt_dq_queue_for_workers == 1)
         for: 12h
         labels:
           severity: info
@@ -327,7 +327,7 @@ groups:
           or predict_linear(mqtt_dq_queue_bytes[1h], 4 * 3600) > mqtt_dq_queue_limit_bytes)
           unless on (instance, queue) (mqtt_dq_queue_messages / mqtt_dq_queue_limit_messages > 0.9
           or mqtt_dq_queue_bytes / mqtt_dq_queue_limit_bytes > 0.9)
-          unless on (instance, queue) mqtt_dq_queue_group_levels > 0
+          unless on (instance, queue) (mqtt_dq_queue_group_levels > 0 unless mqtt_dq_queue_for_workers == 1)
         for: 10m
         labels:
           severity: warning

@@ -292,6 +292,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_group_levels",
                     "The setting group_levels; 0 without groups",
                     queue -> queue.definition().settings().groupLevels()),
+            QUEUE_SETTINGS.series(
+                    "mqtt_dq_queue_for_workers",
+                    "1 if the queue has consumers = workers",
+                    queue -> flag(queue.consumers() == MessageQueueSettings.ConsumerType.WORKERS)),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
                     "1 while the queue is connected to its source",
