@@ -18,6 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** What a service says of itself in the course of an hour, for Prometheus to judge by the alert rules. */
 final class AlertStory {
@@ -34,13 +37,13 @@ final class AlertStory {
                 input_series:
             %s
                 promql_expr_test:
-                  - eval_time: %dm
-                    expr: group by (alertname, of) (label_join(
-                      max_over_time(ALERTS{alertstate="firing"}[1d]), "of", "", "bridge", "queue"))
-                    exp_samples:
             %s
             """;
+    private static final String CHECK = "      - {eval_time: %sm, expr: '%s', exp_samples: [%s]}";
+    private static final String FIRED =
+            "group by (alertname, of) (label_join(max_over_time(ALERTS{alertstate=\"firing\"}[1d]), \"of\", \"\", \"bridge\", \"queue\"))";
 
+    private final List<String> checks = new ArrayList<>();
     private final Http management;
     private final Map<String, List<String>> series = new TreeMap<>();
     private int minutes;
@@ -72,8 +75,45 @@ final class AlertStory {
 
     /** Nobody answers for so many minutes. */
     void isGone(int more) {
+        // Prometheus marks the series of a failed scrape.
+        List.copyOf(series.keySet()).stream()
+                .filter(name -> !name.startsWith("up{"))
+                .forEach(name -> add(name, 1, "stale"));
         add("up{job=\"dq\"", more, "0");
         minutes += more;
+    }
+
+    /** Has {@link #assertFired} check the present values of the dashboard's tiles with this title, from the top. */
+    void expectTiles(String title, long... values) throws IOException {
+        List<String> queries = tiles().filter(
+                        tile -> tile.path("title").asString().equals(title))
+                .map(AlertStory::query)
+                .toList();
+        assertThat(queries).hasSameSizeAs(values);
+        for (int i = 0; i < values.length; i++) {
+            checks.add(CHECK.formatted(minutes - 1, "round(" + queries.get(i) + ")", "{value: " + values[i] + "}"));
+        }
+    }
+
+    /** Only a tile about the past, or about the scrapes, may have a value while the service is down. */
+    void expectTilesWithoutData() throws IOException {
+        tiles().filter(tile -> !tile.path("title").asString().matches(".* in the last hour|Instances down"))
+                .forEach(tile -> checks.add(CHECK.formatted(minutes - 1, query(tile), "")));
+    }
+
+    private static Stream<JsonNode> tiles() throws IOException {
+        return JsonMapper.shared()
+                .readTree(Files.readString(RULES.resolveSibling("dashboard.json")))
+                .path("panels")
+                .valueStream()
+                .filter(panel -> panel.path("type").asString().equals("stat"));
+    }
+
+    private static String query(JsonNode tile) {
+        return tile.at("/targets/0/expr")
+                .asString()
+                .replace("$__rate_interval", "4m")
+                .replaceAll("\\$\\w+", ".*");
     }
 
     private void add(String name, int more, String value) {
@@ -103,12 +143,13 @@ final class AlertStory {
                 .collect(Collectors.joining("\n"));
         String expected = Arrays.stream(alerts)
                 .map(alert -> alert.split(" "))
-                .map(alert -> "          - {labels: '{alertname=\"%s\"%s}', value: 1}"
+                .map(alert -> "{labels: '{alertname=\"%s\"%s}', value: 1}"
                         .formatted(alert[0], alert.length == 1 ? "" : ", of=\"" + alert[1] + "\""))
-                .collect(Collectors.joining("\n"));
+                .collect(Collectors.joining(", "));
+        checks.add(CHECK.formatted(minutes - 1, FIRED, expected));
         Path story = Files.createTempFile("story", ".yaml");
         try {
-            Files.writeString(story, STORY.formatted(RULES.toAbsolutePath(), told, minutes - 1, expected));
+            Files.writeString(story, STORY.formatted(RULES.toAbsolutePath(), told, String.join("\n", checks)));
             assertRules(story);
         } finally {
             Files.delete(story);

@@ -143,10 +143,12 @@ class AlertsIT {
                 configure("bridges {");
                 story.lasts(5, now -> now.at(REJECTED) == 1);
                 configure(CONFIGURATION.formatted(strict.address(), listener));
-            }
-            // A silent consumer would hide the queue's own problem.
-            story.lasts(5, now -> now.at(REJECTED) == 0 && now.at(PROBLEM) == 0);
-            try (Publisher publisher = Publisher.to(local)) {
+                story.lasts(5, now -> now.at(REJECTED) == 0 && now.at(PROBLEM) == 0);
+                story.expectTiles("Unhealthy bridges", 6);
+                story.expectTiles("Dead letters of bridges", 8);
+                story.expectTiles("Queues with a problem", 2);
+                // The silent consumer must not hide the queue's own problem.
+                consumer.ping();
                 fill(Integer.MAX_VALUE);
                 publisher.payloadBytes(MEGABYTE).publishEach(4, 1, "old/a", "other/a");
                 story.lasts(5, now -> now.at(PROBLEM) == 1 && now.at(ERROR) == 1);
@@ -154,6 +156,7 @@ class AlertsIT {
             Files.delete(volume.resolve("filler"));
             local.stop();
             story.lasts(5, now -> now.at(LOCAL) == 0 && now.at(QUEUE_LOCAL) == 0 && now.at(ERROR) == 0);
+            story.expectTiles("Queues without their source", 3);
         }
         story.isGone(5);
 
