@@ -65,6 +65,7 @@ public final class CommandLine {
             "messages",
             "queues",
             "connections",
+            "disconnect",
             "fleet",
             "site",
             "top",
@@ -182,8 +183,10 @@ public final class CommandLine {
             case "resume" -> new PauseCommand.Resume(terminal);
             case "messages" ->
                 new picocli.CommandLine(new MessagesCommand(terminal)).addSubcommand(new ReplayCommand(terminal));
-            case "queues" -> new QueuesCommand(terminal);
+            case "queues" ->
+                new picocli.CommandLine(new QueuesCommand(terminal)).addSubcommand(new GroupCommand(terminal));
             case "connections" -> new ConnectionsCommand(terminal);
+            case "disconnect" -> new DisconnectCommand(terminal);
             case "fleet" -> new FleetCommand(terminal);
             case "site" -> new SiteCommand(terminal);
             case "top" -> new TopCommand(terminal);

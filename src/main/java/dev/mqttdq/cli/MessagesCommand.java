@@ -1,9 +1,12 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
+import dev.mqttdq.cli.support.Confirmation;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
+import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.cli.support.TimeRange;
@@ -29,8 +32,9 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
-@Command(name = "messages", description = "List, export, delete, resend or replay a running service's messages.")
+@Command(name = "messages", description = "List, export, send, delete, resend or replay a running service's messages.")
 final class MessagesCommand {
 
     /** The IDs of one page must fit into a request line. */
@@ -44,11 +48,8 @@ final class MessagesCommand {
         @Mixin
         ServiceClient.Address address = new ServiceClient.Address();
 
-        @Parameters(paramLabel = "NAME", description = "Name of a bridge, or of a queue with --queue.")
-        String name = "";
-
-        @Option(names = "--queue", description = "NAME is a message queue.")
-        boolean queue;
+        @Mixin
+        BridgeOrQueue target = new BridgeOrQueue();
 
         @Option(
                 names = "--topic",
@@ -61,9 +62,8 @@ final class MessagesCommand {
             return Objects.requireNonNullElse(topic, "#");
         }
 
-        String path() {
-            return (queue ? ServiceClient.API + "/queue/" : ServiceClient.BRIDGE_API + "/bridges/")
-                    + ServiceClient.encode(name) + "/messages";
+        String path(ServiceClient service) {
+            return target.path(service) + "/messages";
         }
 
         String query(boolean dead) {
@@ -120,16 +120,17 @@ final class MessagesCommand {
                     boolean delivered,
             @Mixin TimeRange range) {
         boolean kept = delivered || range.isSet();
-        if (kept && (dead || selection.queue)) {
+        ServiceClient service = selection.address.client(terminal);
+        if (kept && (dead || selection.target.isQueue(service))) {
             throw new CommandFailure(
                     ExitCode.USAGE, "--delivered, --from and --to cannot be combined with --dead or --queue.");
         }
         String path = kept
-                ? selection.path().replaceFirst("/messages$", "/replay/export") + range.query(selection.filter())
-                : selection.path() + "/export" + selection.query(dead);
+                ? selection.path(service).replaceFirst("/messages$", "/replay/export") + range.query(selection.filter())
+                : selection.path(service) + "/export" + selection.query(dead);
         long count = 0;
-        try (BufferedReader lines = new BufferedReader(
-                new InputStreamReader(selection.address.client(terminal).open(path, null), StandardCharsets.UTF_8))) {
+        try (BufferedReader lines =
+                new BufferedReader(new InputStreamReader(service.open(path, null), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (count == 0) {
                     terminal.warnIfRedacted(
@@ -168,18 +169,22 @@ final class MessagesCommand {
             if (start > 0) {
                 terminal.err().println("Resending: " + start + " of " + ids.size());
             }
-            resent += Responses.read(service.post(selection.path() + "/resend?" + idPage(ids, start), ""), Resent.class)
+            resent += Responses.read(
+                            service.post(selection.path(service) + "/resend?" + idPage(ids, start), ""), Resent.class)
                     .resent();
         }
         terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
     }
 
-    @Command(name = "delete", description = "Delete queued messages that are not in flight, or dead letters.")
+    @Command(name = "delete", description = "Delete queued messages or dead letters.")
     void delete(
             @Mixin Selection selection,
             @Option(names = "--dead", description = "Select dead letters.") boolean dead,
             @Option(names = "--id", paramLabel = "ID", description = "Delete this message; can be repeated.") @Nullable
-                    List<String> ids) {
+                    List<String> ids,
+            @Option(names = "--inflight", description = "Also cancel a queue's messages in flight.") boolean inflight,
+            @Option(names = "--yes", description = "Do not ask if a queued message and a dead letter share an ID.")
+                    boolean yes) {
         // An unset shell variable must not select all messages.
         if ((ids == null) == (selection.topic == null) || selection.filter().isEmpty()) {
             throw new CommandFailure(
@@ -194,12 +199,83 @@ final class MessagesCommand {
             }
         }
         ServiceClient service = selection.address.client(terminal);
+        String path = selection.path(service);
+        if (ids != null && !yes && Confirmation.isPossible(terminal)) {
+            confirmSharedIds(service, path, ids, dead);
+        }
         long deleted = 0;
         for (String query : queries) {
-            deleted += Responses.read(service.send("DELETE", selection.path() + query, null), Deleted.class)
-                    .deleted();
+            Deleted result = Responses.read(
+                    service.send("DELETE", path + query + (inflight ? "&inflight=true" : ""), null), Deleted.class);
+            deleted += result.deleted();
+            printDetails(result, selection.target.isQueue(service));
         }
         terminal.out().println("Deleted " + deleted + (ids == null ? "" : " of " + ids.size()) + " messages.");
+    }
+
+    /** Uses standard error, so that the result stays the only line for scripts. */
+    private void printDetails(Deleted result, boolean queue) {
+        if (result.topics() != null) {
+            result.topics()
+                    .forEach((id, topic) -> terminal.err().println(Terminal.printable("Deleted " + id + ": " + topic)));
+        }
+        if (result.inflight() > 0) {
+            terminal.err()
+                    .println("Cancelled in flight: " + result.inflight() + ". The consumer may already have them.");
+        }
+        if (result.skipped() > 0) {
+            String remedy = queue ? "Pass --inflight" : "Pause the bridge";
+            terminal.err().println("Skipped in flight: " + result.skipped() + ". " + remedy + " to delete them too.");
+        }
+    }
+
+    /** Dead letters are numbered separately, so a forgotten {@code --dead} selects another message. */
+    private void confirmSharedIds(ServiceClient service, String path, List<String> ids, boolean dead) {
+        boolean shared = false;
+        for (String id : ids) {
+            String letter = topicOf(service, path + state(true), id);
+            String queued = letter == null ? null : topicOf(service, path + state(false), id);
+            if (queued != null) {
+                terminal.err()
+                        .println(Terminal.printable(
+                                id + " is a queued message (" + queued + ") and a dead letter (" + letter + ")."));
+                shared = true;
+            }
+        }
+        if (shared) {
+            Confirmation.require(terminal, dead ? "Delete the dead letters?" : "Delete the queued messages?");
+        }
+    }
+
+    private static @Nullable String topicOf(ServiceClient service, String list, String id) {
+        JsonNode first = service.get(list + "&limit=1&cursor=" + ServiceClient.encode(id))
+                .at("/messages/0");
+        return first.path("id").asString("").equals(id) ? read(first).topic() : null;
+    }
+
+    @Command(name = "send", description = "Store a message in a queue.")
+    void send(
+            @Mixin ServiceClient.Address address,
+            @Parameters(index = "0", paramLabel = "QUEUE", description = "Name of the queue.") String queue,
+            @Parameters(index = "1", paramLabel = "TOPIC", description = "A topic that matches its filter.")
+                    String topic,
+            @Parameters(index = "2", paramLabel = "PAYLOAD", description = "The message.") String payload,
+            @Option(names = "--base64", description = "PAYLOAD is binary, in Base64.") boolean base64,
+            @Option(
+                            names = "--expiry",
+                            paramLabel = "SECONDS",
+                            converter = Seconds.class,
+                            description = "Drop it unless it is delivered in this time.")
+                    @Nullable
+                    Integer expiry) {
+        ObjectNode message =
+                Json.object().put("topic", topic).put("payload", payload).put("encoding", base64 ? "base64" : "text");
+        if (expiry != null) {
+            message.putObject("properties").put("message_expiry_interval", expiry);
+        }
+        address.client(terminal)
+                .post(ServiceClient.API + "/queue/" + ServiceClient.encode(queue) + "/messages", Json.line(message));
+        terminal.out().println("Stored the message in queue " + queue + ".");
     }
 
     @Command(name = "delete-kept", description = "Delete the copies that a bridge keeps for a replay.")
@@ -237,7 +313,7 @@ final class MessagesCommand {
     /** Fetches pages on demand. */
     private Stream<JsonNode> messages(Selection selection, boolean dead) {
         ServiceClient service = selection.address.client(terminal);
-        String path = selection.path() + selection.query(dead) + "&limit=" + PAGE_SIZE;
+        String path = selection.path(service) + selection.query(dead) + "&limit=" + PAGE_SIZE;
         return Stream.iterate(
                         service.get(path),
                         JsonNode::isObject,

@@ -1,12 +1,12 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** Pauses or resumes delivery from a bridge or message queue. */
 abstract class PauseCommand implements Runnable {
@@ -28,11 +28,8 @@ abstract class PauseCommand implements Runnable {
     private final Terminal terminal;
     private final boolean paused;
 
-    @Parameters(paramLabel = "NAME", description = "Name of a bridge, or of a queue with --queue.")
-    String name = "";
-
-    @Option(names = "--queue", description = "NAME is a message queue.")
-    boolean queue;
+    @Mixin
+    BridgeOrQueue target = new BridgeOrQueue();
 
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
@@ -47,8 +44,10 @@ abstract class PauseCommand implements Runnable {
 
     @Override
     public void run() {
-        String base = queue ? ServiceClient.API + "/queue/" : ServiceClient.BRIDGE_API + "/bridges/";
-        address.client(terminal).send("POST", base + ServiceClient.encode(name) + (paused ? "/pause" : "/resume"), "");
+        ServiceClient service = address.client(terminal);
+        service.post(target.path(service) + (paused ? "/pause" : "/resume"), "");
+        boolean queue = target.isQueue(service);
+        String name = target.name();
         terminal.out()
                 .println(
                         json

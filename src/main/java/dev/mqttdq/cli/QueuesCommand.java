@@ -28,7 +28,8 @@ import tools.jackson.databind.node.ObjectNode;
 final class QueuesCommand {
 
     private static final String NAME = "Name of the queue.";
-    private static final String SETTINGS = "Queue settings, such as max_deliveries=5 or limits.max_message_count=1000.";
+    private static final String SETTINGS =
+            "Queue settings, such as consumers=devices, outcome_queue=results or limits.max_message_count=1000.";
 
     private final Terminal terminal;
 
@@ -125,6 +126,12 @@ final class QueuesCommand {
                             description = "Only groups that contain this text.")
                     String search,
             @Option(
+                            names = "--sort",
+                            paramLabel = "ORDER",
+                            defaultValue = "name",
+                            description = "name (default), backlog or age. Only name has further pages.")
+                    String sort,
+            @Option(
                             names = "--limit",
                             paramLabel = "N",
                             defaultValue = "100",
@@ -134,7 +141,7 @@ final class QueuesCommand {
                     String cursor,
             @Mixin Options options) {
         String path = ServiceClient.API + "/queue/" + ServiceClient.encode(name) + "/groups?limit=" + limit + "&search="
-                + ServiceClient.encode(search);
+                + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort);
         JsonNode response = options.address
                 .client(terminal)
                 .get(cursor == null ? path : path + "&cursor=" + ServiceClient.encode(cursor));
@@ -194,6 +201,16 @@ final class QueuesCommand {
         ServiceClient service = options.address.client(terminal);
         // HttpURLConnection cannot send PATCH.
         ObjectNode queue = (ObjectNode) service.get(path(name));
+        // The defaults for workers would override those for devices.
+        if (settings.contains("consumers=devices")
+                && !queue.path("consumers").asString("").equals("devices")) {
+            if (queue.path("ack_timeout").asLong(0) == 0) {
+                queue.remove("ack_timeout");
+            }
+            if (queue.path("max_deliveries").asInt(-1) == -1) {
+                queue.remove("max_deliveries");
+            }
+        }
         apply(settings, queue);
         report(options, service.send("PUT", path(name), Json.line(queue)), "Updated queue " + name);
     }

@@ -206,6 +206,11 @@ final class MessageQueue implements Running, QueueOperations {
     }
 
     @Override
+    public MessageQueueSettings settings() {
+        return managed.definition().settings();
+    }
+
+    @Override
     public List<QueueGroups.Group> groups(GroupQuery query) {
         List<GroupBacklog> page = StoredMessages.answer(store.groups(query));
         return onLoop(() -> page.stream().map(this::view).toList());

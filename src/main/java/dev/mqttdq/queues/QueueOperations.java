@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.response.queue.DeliveryView;
@@ -12,6 +13,8 @@ import java.util.List;
  * What an operator can do with a running message queue. Thread-safe; each call blocks until the store has responded.
  */
 public interface QueueOperations extends QueueContents {
+
+    MessageQueueSettings settings();
 
     /** Lists groups that have a backlog. */
     List<QueueGroups.Group> groups(GroupQuery query);

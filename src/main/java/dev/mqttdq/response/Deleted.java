@@ -1,4 +1,25 @@
 package dev.mqttdq.response;
 
-/** The number of messages that a request deleted. */
-public record Deleted(long deleted) {}
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of messages that a request deleted.
+ *
+ * @param inflight those that had been dispatched, so that a consumer may already have them
+ * @param skipped selected messages that were not deleted, because they were in flight
+ * @param topics those of the deleted messages by ID, if the request named IDs
+ */
+public record Deleted(
+        long deleted,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long inflight,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long skipped,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @Nullable
+        Map<String, String> topics) {
+
+    public Deleted(long deleted) {
+        this(deleted, 0, 0, null);
+    }
+}

@@ -11,7 +11,12 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.ListenerView;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.queue.ClientList;
+import dev.mqttdq.response.queue.DeliveryView;
+import dev.mqttdq.response.queue.GroupView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueueStats;
@@ -67,6 +72,12 @@ class ApiDocumentsTest {
             Map.entry(QueueStats.class, "QueueStats"),
             Map.entry(QueueFinding.class, "QueueFinding"),
             Map.entry(QueueGroups.Group.class, "QueueGroup"),
+            Map.entry(GroupView.class, "GroupView"),
+            Map.entry(GroupView.Outcome.class, "Outcome"),
+            Map.entry(DeliveryView.class, "Delivery"),
+            Map.entry(ClientList.class, "ClientList"),
+            Map.entry(ClientList.Client.class, "Client"),
+            Map.entry(FailedNode.class, "FailedNode"),
             Map.entry(BatchStats.class, "BatchStats"),
             Map.entry(SourceWarning.class, "SourceWarning"),
             Map.entry(BridgeSnapshot.Losing.class, "Losing"),
@@ -182,7 +193,8 @@ class ApiDocumentsTest {
         } else if (type == List.class && property.getType().getContentType().hasRawClass(String.class)) {
             field.put("type", "array").putObject("items").put("type", "string");
         } else if (type == List.class) {
-            String items = SCHEMAS.get(property.getType().getContentType().getRawClass());
+            Class<?> item = property.getType().getContentType().getRawClass();
+            String items = item == MessageView.class ? "Message" : SCHEMAS.get(item);
             field.put("type", "array").putObject("items").put("$ref", "#/components/schemas/" + items);
         } else if (type == Map.class) {
             // Reasons that never occurred are absent.

@@ -258,6 +258,11 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
+    public MessageQueueSettings settings() {
+        return queues().get(0).definition().settings();
+    }
+
+    @Override
     public int consumersOf(String group) {
         return 0;
     }

@@ -71,7 +71,7 @@ class MessagesApiTest {
         assertThat(new Http(port)
                         .send("DELETE", MESSAGES + "?id=0-0&id=0-2", "")
                         .body())
-                .isEqualTo("{\"deleted\":2}");
+                .isEqualTo("{\"deleted\":2,\"topics\":{\"0-0\":\"a/1\",\"0-2\":\"b\"}}");
         assertThat(new Http(port).send("DELETE", MESSAGES + "?topic=%23", "").body())
                 .isEqualTo("{\"deleted\":1}");
     }

@@ -46,15 +46,19 @@ class OpenApiTest {
     private static final JsonMapper JSON = new JsonMapper();
     private static final SchemaRegistry SCHEMAS = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
 
-    /** They need a file, another server, dead letters of queues, or a running bridge. */
+    /** They need a file, another server, dead letters of queues, a running bridge or queue, or a client. */
     private static final Set<String> NOT_IN_FAKES = Set.of(
             "replaceConfig",
+            "patchConfig",
             "siteRenamed",
             "siteCopied",
             "differences",
             "goBack",
             "testRemote",
             "resendQueueMessages",
+            "sendQueueMessage",
+            "queueGroup",
+            "disconnectClient",
             "startReplay",
             "cancelReplay",
             "previewReplay",
@@ -260,6 +264,17 @@ class OpenApiTest {
     }
 
     @Test
+    void describesAGroupAndTheSettingsOfItsQueue() throws Exception {
+        String queue = """
+  {"name": "commands", "topic_filter": "devices/+/cmd", "is_lastvalue": false, "consumers": "devices",
+   "outcome_queue": "orders", "unsubscribe_grace": "1s", "limits": {"max_group_message_count": 5}}
+  """;
+        assertAnswer("POST", "/queues", PluginApi.ROOT + "/queues", queue, 200);
+        assertAnswer("GET", "/queue/{name}/group", PluginApi.ROOT + "/queue/commands/group?group=pump-3", "", 200);
+        assertAnswer("DELETE", "/clients", PluginApi.ROOT + "/clients?clientid=nobody", "", 404);
+    }
+
+    @Test
     void describesARefusedConfiguration() throws Exception {
         configuration.isRejected();
 
@@ -324,9 +339,12 @@ class OpenApiTest {
                 .containsExactly(
                         "DELETE /bridges/{bridge}/replay",
                         "DELETE /bridges/{bridge}/replay/messages",
+                        "DELETE /clients",
+                        "PATCH /config",
                         "POST /bridges/{bridge}/replay",
                         "POST /bridges/{bridge}/test",
                         "POST /config/versions/{version}",
+                        "POST /queue/{name}/messages",
                         "POST /remotes/{remote}/test",
                         "POST /site/copied",
                         "POST /site/renamed",

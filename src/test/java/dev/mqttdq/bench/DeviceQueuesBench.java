@@ -60,6 +60,8 @@ final class DeviceQueuesBench {
             service.queues().await("commands", counts -> counts.messages() == (long) devices * COMMANDS);
             row("Start after `kill -9`, s", secondsSince(start));
             row("Live heap after the start, MB", liveMegabytes(service));
+            row("View of one device, median ms", medianMillis(service, device -> "/group?group=d" + device));
+            row("The 20 oldest groups, median ms", medianMillis(service, device -> "/groups?sort=age&limit=20"));
             long cpu = BridgeBench.cpuMicros(service.pid());
             long written = writtenBytes(service);
             start = System.nanoTime();
@@ -71,6 +73,22 @@ final class DeviceQueuesBench {
             row("Written meanwhile, MB", (writtenBytes(service) - written) / 1e6);
             service.queues().await("commands", counts -> counts.messages() == 0);
         }
+    }
+
+    private double medianMillis(ServiceProcess service, IntFunction<String> path) {
+        double[] millis = new Random(1)
+                .ints(21, 0, devices)
+                .mapToDouble(device -> {
+                    long start = System.nanoTime();
+                    assertThat(service.queues()
+                                    .send("GET", "/queue/commands" + path.apply(device), "")
+                                    .body())
+                            .contains("devices/d");
+                    return 1000 * secondsSince(start);
+                })
+                .sorted()
+                .toArray();
+        return millis[millis.length / 2];
     }
 
     /** The order is random, so that neighbours in the log do not connect together. */

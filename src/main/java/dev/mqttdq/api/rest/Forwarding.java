@@ -15,16 +15,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Converts between servlet requests and the requests that one instance forwards to another. */
-final class Forwarding {
+public final class Forwarding {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
     private Forwarding() {}
 
-    static boolean isForwarded(HttpServletRequest request) {
+    public static boolean isForwarded(HttpServletRequest request) {
         return request.isUserInRole(SecurityConfiguration.INSTANCE);
     }
 
-    static byte[] body(HttpServletRequest request) throws IOException {
+    public static byte[] body(HttpServletRequest request) throws IOException {
         return body(request, MAX_BODY_BYTES);
     }
 
@@ -37,7 +37,7 @@ final class Forwarding {
         return body;
     }
 
-    static Request request(HttpServletRequest request, byte[] body) {
+    public static Request request(HttpServletRequest request, byte[] body) {
         String query = request.getQueryString();
         return new Request(
                 request.getMethod(),
@@ -52,7 +52,7 @@ final class Forwarding {
     }
 
     /** A GET with the user and roles of the caller. */
-    static Request get(String path, HttpServletRequest request) {
+    public static Request get(String path, HttpServletRequest request) {
         Request caller = request(request, new byte[0]);
         return new Request("GET", path, null, caller.body(), caller.user(), caller.roles());
     }
@@ -67,7 +67,7 @@ final class Forwarding {
     }
 
     /** An error response becomes an exception. */
-    static JsonNode json(Response peerResponse) {
+    public static JsonNode json(Response peerResponse) {
         JsonNode body = JsonMapper.shared().readTree(peerResponse.body());
         if (peerResponse.status() != HttpStatus.OK.value()) {
             throw new ResponseStatusException(

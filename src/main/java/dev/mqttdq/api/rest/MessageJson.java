@@ -21,13 +21,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON form of a message, as the caller's payload rights allow. */
-record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
+public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
 
-    static boolean isRedactedFor(HttpServletRequest request) {
+    public static boolean isRedactedFor(HttpServletRequest request) {
         return SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
     }
 
-    MessageView stored(Found found, boolean dead) {
+    public MessageView stored(Found found, boolean dead) {
         BridgeMessage message = found.stored().message();
         DeadLetter letter = dead ? DeadLetters.letter(found.stored()) : null;
         return view(found.place().toString(), message, message.payload().length, letter, null);

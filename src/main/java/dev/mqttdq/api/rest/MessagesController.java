@@ -3,7 +3,6 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.egress.deadletter.QueueContents;
-import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.Deleted;
@@ -20,11 +19,12 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +58,13 @@ abstract class MessagesController {
         }
 
         @Override
+        ToIntFunction<List<Found>> cancellation(String name) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST,
+                    "inflight applies only to message queues; pause a bridge to delete all its messages");
+        }
+
+        @Override
         MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
             return routing.isHere(name, request)
                     ? super.pages(name, state, topic, request)
@@ -72,10 +79,17 @@ abstract class MessagesController {
     static class OfQueues extends MessagesController {
 
         private final QueueRouting routing;
+        private final MessageQueues queues;
 
         OfQueues(MessageQueues queues, MessageExport export, MessageClock clock, QueueRouting routing) {
             super(queues::contents, export, clock);
             this.routing = routing;
+            this.queues = queues;
+        }
+
+        @Override
+        ToIntFunction<List<Found>> cancellation(String name) {
+            return queues.contents(name)::cancel;
         }
 
         @Override
@@ -119,7 +133,7 @@ abstract class MessagesController {
     MessageExport.Pages pages(String name, String state, String topic, HttpServletRequest request) {
         StoredMessages messages = messages(name, state);
         return cursor -> json(
-                messages.find(matching(topic), MAX_PAGE_SIZE, cursor == null ? null : place(cursor)),
+                messages.findByTopic(filter(topic), MAX_PAGE_SIZE, cursor == null ? null : place(cursor)),
                 state,
                 true,
                 request);
@@ -150,8 +164,8 @@ abstract class MessagesController {
             @RequestParam(defaultValue = "start") String payload,
             HttpServletRequest request) {
         Page page = messages(name, state)
-                .find(
-                        matching(topic),
+                .findByTopic(
+                        filter(topic),
                         Math.max(1, Math.min(limit, MAX_PAGE_SIZE)),
                         cursor == null ? null : place(cursor));
         return PluginApi.json(json(page, state, payload.equals("full"), request));
@@ -179,21 +193,63 @@ abstract class MessagesController {
         return PluginApi.json(new Resent(count));
     }
 
-    /** Deletes messages that are not in flight. */
+    /** Deletes messages that are in flight, and counts them. */
+    abstract ToIntFunction<List<Found>> cancellation(String name);
+
     @DeleteMapping
     ResponseEntity<Deleted> delete(
             @PathVariable String name,
             @RequestParam(defaultValue = "waiting") String state,
             @RequestParam(required = false) @Nullable List<String> id,
-            @RequestParam(required = false) @Nullable String topic) {
+            @RequestParam(required = false) @Nullable String topic,
+            @RequestParam(defaultValue = "false") boolean inflight) {
         StoredMessages messages = messages(name, state);
-        int count = forAll(
-                messages,
-                id,
-                topic,
+        if (inflight && state.equals(DEAD)) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "inflight cannot be combined with dead letters");
+        }
+        ToIntFunction<List<Found>> cancel = inflight ? cancellation(name) : null;
+        Deletion deletion = new Deletion(messages, id, topic);
+        // The waiting ones go first, because a cancellation dispatches the next message of its group.
+        int waiting = deletion.pass(
                 found -> messages.delete(found.stream().map(Found::place).toList()));
-        log.warn("{}: {} messages ({}) deleted by an operator", name, count, state);
-        return PluginApi.json(new Deleted(count));
+        int cancelled = cancel != null && deletion.skipped > 0 ? deletion.pass(cancel) : 0;
+        log.warn("{}: {} messages ({}) deleted by an operator", name, waiting + cancelled, state);
+        if (cancelled > 0) {
+            log.warn(
+                    "{}: {} of the deleted messages were in flight; their consumers may already have them",
+                    name,
+                    cancelled);
+        }
+        return PluginApi.json(new Deleted((long) waiting + cancelled, cancelled, deletion.skipped, deletion.topics));
+    }
+
+    /** The selection of one request to delete, and its results. */
+    private static final class Deletion {
+        private final StoredMessages messages;
+        private final @Nullable List<String> ids;
+        private final @Nullable String topic;
+        final Map<String, String> topics = new LinkedHashMap<>();
+        /** In the last pass. */
+        int skipped;
+
+        Deletion(StoredMessages messages, @Nullable List<String> ids, @Nullable String topic) {
+            this.messages = messages;
+            this.ids = ids;
+            this.topic = topic;
+        }
+
+        int pass(ToIntFunction<List<Found>> delete) {
+            skipped = 0;
+            return forAll(messages, ids, topic, found -> {
+                int deleted = delete.applyAsInt(found);
+                skipped += found.size() - deleted;
+                if (ids != null && deleted == found.size()) {
+                    found.forEach(one -> topics.put(
+                            one.place().toString(), one.stored().message().topic()));
+                }
+                return deleted;
+            });
+        }
     }
 
     /** Applies an action, in batches, to the messages with these IDs or to all that match a topic filter. */
@@ -208,19 +264,15 @@ abstract class MessagesController {
         }
         int count = 0;
         if (ids != null) {
-            for (String id : ids) {
-                Place place = place(id);
-                Page page = messages.find(any -> true, 1, place);
-                count += action.applyAsInt(page.found().stream()
-                        .filter(found -> found.place().equals(place))
-                        .toList());
+            for (Place place : ids.stream().map(MessagesController::place).toList()) {
+                count += action.applyAsInt(messages.get(place).stream().toList());
             }
             return count;
         }
         Page page;
         Place next = null;
         do {
-            page = messages.find(matching(topic), MAX_PAGE_SIZE, next);
+            page = messages.findByTopic(filter(topic), MAX_PAGE_SIZE, next);
             count += action.applyAsInt(page.found());
             next = page.next();
         } while (next != null);
@@ -235,11 +287,9 @@ abstract class MessagesController {
         };
     }
 
-    private static Predicate<BridgeMessage> matching(@Nullable String topic) {
+    private static TopicFilter filter(@Nullable String topic) {
         try {
-            TopicFilter filter = new TopicFilter(String.valueOf(topic));
-            // Here "#" means all messages, although in MQTT it excludes topics that start with "$".
-            return "#".equals(topic) ? message -> true : message -> filter.matches(message.topic());
+            return new TopicFilter(String.valueOf(topic));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
         }

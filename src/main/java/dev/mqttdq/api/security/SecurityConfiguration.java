@@ -75,7 +75,7 @@ public class SecurityConfiguration {
             Catalog catalog,
             MeterRegistry meters,
             LongSupplier nanoTime) {
-        String forwarded = PluginApi.ROOT + "/(queue|queues|message_queues)(/.*)?"
+        String forwarded = PluginApi.ROOT + "/(queue|queues|message_queues|clients)(/.*)?"
                 + (catalog.isShared()
                         ? "|" + PluginApi.BASE + "/(bridges|orphans)/.+"
                         : "|" + PluginApi.BASE + "/bridges/[^/]+/(top|tail)");

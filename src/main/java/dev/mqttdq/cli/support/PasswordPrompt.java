@@ -31,7 +31,7 @@ public final class PasswordPrompt {
     }
 
     /** Returns false if standard input is no terminal, or if this system lacks the program. */
-    private static boolean stty(String mode) {
+    static boolean stty(String mode) {
         try {
             Process stty = new ProcessBuilder("stty", mode)
                     .redirectInput(Redirect.INHERIT)

@@ -120,7 +120,22 @@ public final class ServiceClient {
         }
     }
 
-    private HttpURLConnection connect(String method, String path, @Nullable String body) {
+    /** The HTTP status of a GET. */
+    int statusOf(String path) {
+        HttpURLConnection http = request("GET", path, null);
+        try {
+            if (http.getResponseCode() == HttpURLConnection.HTTP_UNAUTHORIZED) {
+                throw rejected(http);
+            }
+            return http.getResponseCode();
+        } catch (IOException | IllegalArgumentException e) {
+            throw unreachable(e);
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    private HttpURLConnection request(String method, String path, @Nullable String body) {
         try {
             HttpURLConnection http =
                     (HttpURLConnection) URI.create(base + path).toURL().openConnection();
@@ -144,6 +159,15 @@ public final class ServiceClient {
                 http.setRequestProperty("Content-Type", "application/json");
                 http.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
             }
+            return http;
+        } catch (IOException | IllegalArgumentException e) {
+            throw unreachable(e);
+        }
+    }
+
+    private HttpURLConnection connect(String method, String path, @Nullable String body) {
+        HttpURLConnection http = request(method, path, body);
+        try {
             if (http.getResponseCode() != HttpURLConnection.HTTP_OK
                     && http.getResponseCode() != HttpURLConnection.HTTP_NO_CONTENT) {
                 throw rejected(http);

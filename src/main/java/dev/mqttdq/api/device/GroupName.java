@@ -1,0 +1,44 @@
+package dev.mqttdq.api.device;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.message.MessageGroups;
+import dev.mqttdq.message.TopicFilter;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.server.ResponseStatusException;
+
+/**
+ * The group that a request names.
+ *
+ * @param filter matches exactly the topics of the group
+ */
+record GroupName(String value, TopicFilter filter) {
+
+    /** Also accepts the one level in which the queue's groups differ, such as {@code pump-3} for {@code devices/+}. */
+    static GroupName of(String given, MessageQueueSettings queue) {
+        if (!queue.hasGroups()) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The queue has no groups; set group_levels");
+        }
+        TopicFilter pattern = pattern(queue);
+        String name = given;
+        if (!given.contains("/") && pattern.value().matches("[^+#]*[+#][^+#]*") && !pattern.matches(given)) {
+            name = pattern.value().replace('#', '+').replace("+", given);
+        }
+        int levels = name.split("/", -1).length;
+        // A shorter topic is its own group.
+        String filter = levels < queue.groupLevels() ? name : name + "/#";
+        if (levels > queue.groupLevels()
+                || name.contains("+")
+                || name.contains("#")
+                || TopicFilter.problemOf(filter).isPresent()) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST,
+                    "group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
+        }
+        return new GroupName(name, new TopicFilter(filter));
+    }
+
+    /** Matches the groups of the topics to which the queue subscribes. */
+    static TopicFilter pattern(MessageQueueSettings queue) {
+        return new TopicFilter(MessageGroups.of(queue.topicFilter().delivered().value(), queue.groupLevels()));
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mqttdq.api.device;
+
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.queue.GroupView.Outcome;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Reads the records that a queue has added to its {@code outcome_queue}. */
+final class OutcomeRecords {
+
+    private OutcomeRecords() {}
+
+    /** One outcome for each message of the queue, newest first. Several queues may share the records' queue. */
+    static List<Outcome> of(String queue, List<MessageView> records, boolean redacted) {
+        Map<String, Outcome> byMessage = new LinkedHashMap<>();
+        for (MessageView record : records) {
+            parse(queue, record, redacted)
+                    .ifPresent(outcome -> byMessage.merge(outcome.id(), outcome, OutcomeRecords::valid));
+        }
+        List<Outcome> outcomes = new ArrayList<>(byMessage.values());
+        outcomes.sort(Comparator.comparing(Outcome::settledAt));
+        Collections.reverse(outcomes);
+        return outcomes;
+    }
+
+    /** After a crash, a message can have two outcomes. */
+    private static Outcome valid(Outcome earlier, Outcome later) {
+        return earlier.outcome().equals("acknowledged") ? earlier : later;
+    }
+
+    private static Optional<Outcome> parse(String queue, MessageView record, boolean redacted) {
+        try {
+            JsonNode json = JsonMapper.shared().readTree(record.payload());
+            if (!json.path("queue").asString("").equals(queue)) {
+                return Optional.empty();
+            }
+            return Optional.of(new Outcome(
+                    json.required("outcome").asString(),
+                    json.required("id").asString(),
+                    record.topic(),
+                    Instant.parse(json.required("stored_at").asString()),
+                    Instant.parse(json.required("settled_at").asString()),
+                    json.path("deliveries").asInt(0),
+                    json.path("client_id").stringValue(null),
+                    redacted ? null : json.path("payload").stringValue(null)));
+        } catch (JacksonException | DateTimeParseException notARecord) {
+            // The queue also stores whatever is published to its own filter.
+            return Optional.empty();
+        }
+    }
+}

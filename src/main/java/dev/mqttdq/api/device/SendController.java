@@ -1,0 +1,169 @@
+package dev.mqttdq.api.device;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.rest.Forwarding;
+import dev.mqttdq.api.security.AuditLog;
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueOperations;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.catalog.MessageClock;
+import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Stores an operator's message in one queue. It passes no broker, so no bridge or other queue receives it. */
+@RestController
+class SendController {
+
+    private static final Logger log = LoggerFactory.getLogger(SendController.class);
+    private static final long MAX_EXPIRY_SECONDS = 0xFFFF_FFFFL;
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
+
+    /** The fields are those of a listed message. */
+    record Body(
+            @Nullable String topic,
+            @Nullable String payload,
+            @Nullable String encoding,
+            MessageView.@Nullable Properties properties) {}
+
+    private final MessageQueues queues;
+    private final MessageClock clock;
+
+    SendController(MessageQueues queues, MessageClock clock) {
+        this.queues = queues;
+        this.clock = clock;
+    }
+
+    @PostMapping(PluginApi.ROOT + "/queue/{name}/messages")
+    ResponseEntity<Void> send(@PathVariable String name, HttpServletRequest request) throws IOException {
+        Body body = parse(Forwarding.body(request));
+        QueueOperations queue = queues.contents(name);
+        String topic = topic("topic", body.topic());
+        TopicFilter filter = queue.settings().topicFilter();
+        if (!filter.delivers(topic)) {
+            throw invalid("topic: must match the queue's topic_filter, " + filter.value());
+        }
+        queue.send(new BridgeMessage(
+                topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties())));
+        request.setAttribute(AuditLog.WHAT, topic);
+        log.info("Queue {}: message on topic {} sent by an operator", name, Printable.of(topic));
+        return ResponseEntity.noContent().build();
+    }
+
+    private static Body parse(byte[] json) {
+        String problem = "The body must be a JSON object with topic and payload";
+        try {
+            Body body = JSON.readValue(json, Body.class);
+            if (body == null) {
+                throw invalid(problem);
+            }
+            return body;
+        } catch (JacksonException e) {
+            String field = e.getPath().stream()
+                    .map(JacksonException.Reference::getPropertyName)
+                    .filter(Objects::nonNull)
+                    .collect(Collectors.joining("."));
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST,
+                    field.isEmpty() ? problem : Printable.of(field) + ": unknown field, or wrong type",
+                    e);
+        }
+    }
+
+    private static byte[] payload(Body body) {
+        if (body.payload() == null) {
+            throw invalid("payload: is required");
+        }
+        return switch (Objects.requireNonNullElse(body.encoding(), "text")) {
+            case "text" -> body.payload().getBytes(StandardCharsets.UTF_8);
+            case "base64" -> base64("payload", body.payload());
+            default -> throw invalid("encoding: must be text or base64");
+        };
+    }
+
+    private static MessageProperties properties(MessageView.@Nullable Properties given) {
+        if (given == null) {
+            return MessageProperties.NONE;
+        }
+        Long expiry = given.messageExpiryInterval();
+        if (expiry != null && (expiry < 1 || expiry > MAX_EXPIRY_SECONDS)) {
+            throw invalid("message_expiry_interval: must be 1 to " + MAX_EXPIRY_SECONDS + " seconds");
+        }
+        if (given.contentType() != null) {
+            text("content_type", given.contentType());
+        }
+        if (given.responseTopic() != null) {
+            topic("response_topic", given.responseTopic());
+        }
+        byte[] correlation = null;
+        if (given.correlationData() != null) {
+            correlation = base64("correlation_data", text("correlation_data", given.correlationData()));
+        }
+        List<UserProperty> user = Objects.requireNonNullElse(given.userProperties(), List.of());
+        for (UserProperty property : user) {
+            if (property == null) {
+                throw invalid("user_properties: each needs a key and a value");
+            }
+            text("user_properties.key", property.key());
+            text("user_properties.value", property.value());
+        }
+        return new MessageProperties(null, expiry, given.contentType(), given.responseTopic(), correlation, user);
+    }
+
+    private static String topic(String field, @Nullable String value) {
+        String topic = text(field, value);
+        if (topic.isEmpty() || topic.contains("+") || topic.contains("#")) {
+            throw invalid(field + ": must not be empty or contain + or #");
+        }
+        return topic;
+    }
+
+    /** A client may close its connection on receiving any other string (MQTT 5.0 section 1.5.4). */
+    private static String text(String field, @Nullable String value) {
+        if (value == null) {
+            throw invalid(field + ": is required");
+        }
+        if (value.chars().anyMatch(Character::isISOControl)
+                || !StandardCharsets.UTF_8.newEncoder().canEncode(value)
+                || value.getBytes(StandardCharsets.UTF_8).length > TopicFilter.MAX_BYTES) {
+            throw invalid(field + ": must be UTF-8 of at most 65535 bytes, without control characters");
+        }
+        return value;
+    }
+
+    private static byte[] base64(String field, String value) {
+        try {
+            return Base64.getDecoder().decode(value);
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, field + ": must be Base64", e);
+        }
+    }
+
+    private static ResponseStatusException invalid(String problem) {
+        return new ResponseStatusException(HttpStatus.BAD_REQUEST, problem);
+    }
+}

@@ -1,0 +1,43 @@
+package dev.mqttdq.cli.support;
+
+import java.net.HttpURLConnection;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The argument that names a bridge or a message queue. If both have the name, it means the bridge. */
+public final class BridgeOrQueue {
+
+    @Parameters(paramLabel = "NAME", description = "Name of a bridge or queue.")
+    String name = "";
+
+    @Option(names = "--queue", description = "NAME is a message queue, even if a bridge has that name.")
+    boolean queue;
+
+    private boolean resolved;
+
+    public String name() {
+        return name;
+    }
+
+    public boolean isQueue(ServiceClient service) {
+        if (!queue && !resolved) {
+            queue = service.statusOf(bridgePath() + "/settings") == HttpURLConnection.HTTP_NOT_FOUND
+                    && service.statusOf(queuePath()) == HttpURLConnection.HTTP_OK;
+            resolved = true;
+        }
+        return queue;
+    }
+
+    /** Its path in the REST API. */
+    public String path(ServiceClient service) {
+        return isQueue(service) ? queuePath() : bridgePath();
+    }
+
+    private String bridgePath() {
+        return ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(name);
+    }
+
+    private String queuePath() {
+        return ServiceClient.API + "/queue/" + ServiceClient.encode(name);
+    }
+}
