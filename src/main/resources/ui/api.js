@@ -99,6 +99,9 @@ export async function queues() {
 }
 export const consumers = name => call('GET', `${QUEUES}queue/${at(name)}/consumers`);
 export const messageGroups = (name, query) => call('GET', `${QUEUES}queue/${at(name)}/groups?${new URLSearchParams(query)}`);
+export const messageGroup = (name, group) => call('GET', `${QUEUES}queue/${at(name)}/group?group=${at(group)}`);
+export const sendMessage = (name, message) => call('POST', messagesOf.queue(name), json(message));
+export const disconnect = (clientid, username) => call('DELETE', `${QUEUES}clients?${new URLSearchParams({clientid, username})}`);
 export const createQueue = queue => call('POST', `${QUEUES}queues`, json(queue));
 export const changeQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}`, json(queue));
 export const previewQueue = (name, queue) => call('PUT', `${QUEUES}queue/${at(name)}?dry_run=true`, json(queue));

@@ -93,7 +93,7 @@ function App() {
     document.title = number > 0 ? `(${number}) ${where}` : where;
   }, [page, place.at(-1), number]);
 
-  useFocus(page, place[0]);
+  useFocus(page, place.at(-1));
 
   useEffect(() => {
     document.body.classList.toggle('viewer', Boolean(data?.viewer));
@@ -153,11 +153,11 @@ function App() {
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
-          ? html`<${QueuePages} name=${place[0]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
+          ? html`<${QueuePages} name=${place[0]} group=${place[1]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
           ? html`<${Fleet} act=${act} />`
         : page === 'clients'
-          ? html`<${Connections} />`
+          ? html`<${Connections} act=${act} />`
         : page === 'first'
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'
@@ -228,7 +228,7 @@ addEventListener('keydown', event => {
     } else if (location.hash.startsWith('#/bridges/')) {
       location.hash = '#/';
     } else if (location.hash.startsWith('#/queues/')) {
-      location.hash = '#/queues';
+      location.hash = location.hash.slice(0, location.hash.lastIndexOf('/'));
     }
   }
 });

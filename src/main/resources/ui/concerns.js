@@ -17,6 +17,7 @@ const KEPT = ['hung_up', 'retries_exhausted', 'invalid_topic', 'packet_too_large
 export const addressOf = {
   bridge: name => `#/bridges/${encodeURIComponent(name)}`,
   queue: name => `#/queues/${encodeURIComponent(name)}`,
+  group: (queue, group) => `#/queues/${encodeURIComponent(queue)}/${encodeURIComponent(group)}`,
 };
 
 /** What to call a bridge: one that was just started is not broken, and one that is full within a day is not ok. */
@@ -53,7 +54,7 @@ export function usedOf({limits, stats}) {
 export function ofQueue(queue) {
   const {name, stats} = queue;
   const used = Math.floor(usedOf(queue));
-  const alone = stats.subscribers === 0 && stats.messages > 0 && !queue.group_levels;
+  const alone = stats.subscribers === 0 && stats.messages > 0 && (!queue.group_levels || queue.consumers === 'workers');
   const serious = stats.findings?.some(({kind, severity}) => severity === 'critical' || kind.startsWith('dropping')) ?? true;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
   return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem, todo: sourceAdvice(queue)}

@@ -1,5 +1,6 @@
 // The clients of this instance's listener.
 import {html, useRef, useState} from './vendor/preact-htm.js';
+import {DisconnectButton} from './actions.js';
 import * as api from './api.js';
 import {portsOf} from './devices.js';
 import {count, moment, rate, some} from './format.js';
@@ -20,7 +21,8 @@ import {useLive} from './live.js';
 const PAGE = 100;
 const MAX_ROWS = 1_000;
 
-export function Connections() {
+/** @param {{act: import('./actions.js').Act}} props */
+export function Connections({act}) {
   const search = useRef('');
   const limit = useRef(PAGE);
   /** @type {{data: ?Listener, error: ?Error, refresh: () => void}} */
@@ -61,16 +63,17 @@ export function Connections() {
           <thead><tr>
             <th>Client ID</th><th>User</th><th class="optional">Address</th><th class="amount">Published</th>
             <th class="amount optional">Unstored</th><th class="amount optional">Consumed</th><th class="optional">Subscriptions</th>
+            <th class="optional change"><span class="hidden">Action</span></th>
           </tr></thead>
-          ${connections.map(connection => html`<${Client} key=${connection.address} connection=${connection} />`)}
+          ${connections.map(connection => html`<${Client} key=${connection.address} connection=${connection} act=${act} />`)}
         </table>
       </div>`}
     ${connections.length === limit.current && limit.current < Math.min(all, MAX_ROWS) && html`
       <p class="filters more"><button onClick=${showMore}>Show more</button></p>`}`;
 }
 
-/** @param {{connection: Connection}} props */
-function Client({connection}) {
+/** @param {{connection: Connection, act: import('./actions.js').Act}} props */
+function Client({connection, act}) {
   const refusal = connection.last_refusal;
   return html`
     <tbody class="client">
@@ -82,6 +85,7 @@ function Client({connection}) {
         <td class="amount optional">${count(connection.unstored)}</td>
         <td class="amount optional">${count(connection.consumed)} <span class="muted">(${rate(connection.consume_rate)}/s)</span></td>
         <td class="optional">${connection.subscriptions.join(', ')}</td>
+        <td class="optional change amount"><${DisconnectButton} client=${connection} act=${act} /></td>
       </tr>
       ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${refusal.topic && `${refusal.topic}: `}${refusal.reason}${
         connection.refused > 0 && ` (${some(connection.refused, 'refused message')})`}</td></tr>`}

@@ -1,4 +1,5 @@
 import {html, useCallback, useEffect, useState} from './vendor/preact-htm.js';
+import {deletionResult} from './actions.js';
 import * as api from './api.js';
 import {bytes, count, moment, some, words} from './format.js';
 import {Confirm} from './parts.js';
@@ -14,7 +15,7 @@ const KINDS = {waiting: 'Backlog', dead: 'Dead letters'};
  * @param queued how many wait
  * @param dead how many were given up and kept; null where that is not counted
  */
-export function Messages({place, queued, dead, act}) {
+export function Messages({place, queued, dead, cancellable, act}) {
   const [open, setOpen] = useState(dead > 0);
   const [state, setState] = useState(dead > 0 ? 'dead' : 'waiting');
   const [topic, setTopic] = useState('#');
@@ -23,6 +24,7 @@ export function Messages({place, queued, dead, act}) {
   const found = answer?.state === state ? answer : null;
   const [failure, setFailure] = useState(null);
   const [asked, setAsked] = useState(null);
+  const cancels = cancellable && state === 'waiting';
 
   const load = useCallback(async (filter, before = null) => {
     try {
@@ -44,8 +46,8 @@ export function Messages({place, queued, dead, act}) {
   const change = async () => {
     const which = asked.id ? {id: asked.id} : {topic: found.filter};
     await act(
-      () => asked.resend ? api.resend(place, which) : api.deleteMessages(place, {state, ...which}),
-      ({resent, deleted}) => asked.resend ? `${count(resent)} resent.` : `${count(deleted)} deleted.`);
+      () => asked.resend ? api.resend(place, which) : api.deleteMessages(place, {state, ...which, ...asked.inflight && {inflight: true}}),
+      result => asked.resend ? `${count(result.resent)} resent.` : deletionResult(result));
     await load(found.filter);
   };
 
@@ -66,7 +68,7 @@ export function Messages({place, queued, dead, act}) {
       </form>
       ${failure && html`<p class="reason" role="alert">${failure}</p>`}
       ${found && html`
-        ${found.messages.length === 0 && html`<p class="muted">No messages${found.cursor ? ' so far' : ''}.</p>`}
+        ${found.messages.length === 0 && html`<p class="muted">No messages${found.cursor ? ' in the part that was searched; load more to continue' : ''}.</p>`}
         ${found.messages.length > 0 && html`
           <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
         <ul>
@@ -86,7 +88,11 @@ export function Messages({place, queued, dead, act}) {
                   action=${asked?.resend ? 'Resend' : 'Delete permanently'}>
         ${asked?.resend
           ? html`<p>The messages are added to the end of the queue. If delivery fails again, they return to the dead letters.</p>`
-          : html`<p>This cannot be undone. Messages in flight or being retried are kept; pause delivery first to include them.</p>`}
+          : html`<p>This cannot be undone.${!cancellable && state === 'waiting'
+            && ' Messages in flight or being retried are kept; pause delivery first to include them.'}</p>`}
+        ${cancels && html`
+          <p><label><input type="checkbox" checked=${Boolean(asked?.inflight)} onChange=${event => setAsked({...asked, inflight: event.target.checked})} />
+            ${' '}Also cancel messages in flight. Their consumers may already have them.</label></p>`}
       <//>
     </details>`;
 }

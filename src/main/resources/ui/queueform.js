@@ -3,8 +3,8 @@ import * as api from './api.js';
 import {adoptV2Defaults} from './configuration.js';
 
 /** Fields that stay text also where that looks like a number. */
-const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'source'];
-const MAIN = /^(name|topic_filter|source|is_lastvalue|key_expression)$/;
+const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'outcome_queue', 'source'];
+const MAIN = /^(name|topic_filter|source|consumers|is_lastvalue|key_expression)$/;
 const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 
 /** What can be set; `once` only while the queue is made, `lastvalue` only where it is a last-value queue. */
@@ -12,6 +12,8 @@ const FIELDS = [
   {key: 'name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
   {key: 'topic_filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
   {key: 'source', hint: 'local, listener, or the name of a remote; leave empty for the default'},
+  {key: 'consumers', kind: 'choice', choices: ['', 'workers', 'devices'],
+    hint: 'Workers share the messages; with devices, each device reads its own group'},
   {key: 'is_lastvalue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},
   {key: 'key_expression', lastvalue: true, hint: "For example, message.topic or json_value(message.payload, 'id')"},
   {key: 'priority_expression', hint: 'An expression that yields 0 to 9, such as json_value(message.payload, \'priority\'); higher first'},
@@ -29,6 +31,7 @@ const FIELDS = [
   {key: 'ack_timeout', hint: 'Time until an unacknowledged message is redelivered; 0 disables the timeout'},
   {key: 'unsubscribe_grace', hint: 'Time for a consumer that has unsubscribed to finish its messages, such as 30s'},
   {key: 'max_deliveries', hint: 'Failed attempts before a message becomes a dead letter; -1: never'},
+  {key: 'outcome_queue', hint: 'Queue that records whether each message was acknowledged or dropped; leave empty for no records'},
   {key: 'dead_letter_queue', hint: 'Queue that receives dead letters; leave empty to keep them with this queue'},
   {key: 'dead_letter_limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention'},
   {key: 'dead_letter_bytes', hint: 'Maximum total size of dead letters, such as 64MB'},
@@ -69,7 +72,7 @@ export function QueueForm({queue, onClose, onSaved}) {
     <div class="form">
       ${members.map(field => html`
         <${Input} key=${field.key} field=${field} value=${values[field.key]}
-                  onChange=${value => setValues({...values, [field.key]: value})} />`)}
+                  onChange=${value => setValues(changed(values, field.key, value))} />`)}
     </div>`;
   return html`
     <dialog ref=${dialog} class="wide" onClose=${onClose} aria-label=${existing ? `Edit ${queue.name}` : 'New queue'}>
@@ -89,6 +92,15 @@ export function QueueForm({queue, onClose, onSaved}) {
     </dialog>`;
 }
 
+/** Choosing devices clears the defaults for workers, which would override those for devices. */
+function changed(values, key, value) {
+  const next = {...values, [key]: value};
+  if (key === 'consumers' && value === 'devices') {
+    Object.entries({ack_timeout: 0, max_deliveries: -1}).filter(([name, usual]) => next[name] === usual).forEach(([name]) => delete next[name]);
+  }
+  return next;
+}
+
 function Input({field: {key, kind, choices, required, hint}, value, onChange}) {
   const id = `queue-${key}`;
   const common = {id, 'aria-describedby': `${id}-hint`};
@@ -100,7 +112,7 @@ function Input({field: {key, kind, choices, required, hint}, value, onChange}) {
                                       onChange=${event => onChange(event.target.checked)} /></span>`
         : kind === 'choice' ? html`
           <select ...${common} value=${value} onChange=${event => onChange(event.target.value)}>
-            ${choices.map(choice => html`<option key=${choice} value=${choice}>${choice}</option>`)}
+            ${choices.map(choice => html`<option key=${choice} value=${choice}>${choice || 'unset'}</option>`)}
           </select>`
         : html`
           <input ...${common} type="text" required=${required} autocomplete="off" autocapitalize="off"

@@ -1,8 +1,10 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {SendButton} from './actions.js';
 import {STATES, addressOf, ofQueue, usedOf} from './concerns.js';
 import {ConsumerGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
+import {GroupPage} from './grouppage.js';
 import {flow, List, SortBy} from './list.js';
 import {MessageGroups} from './messagegroups.js';
 import {Messages} from './messages.js';
@@ -18,7 +20,7 @@ const byUrgency = (one, other) =>
   STATES.indexOf(toneOf(one)) - STATES.indexOf(toneOf(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
 
 /** The list of message queues, or one of them. */
-export function QueuePages({name, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
+export function QueuePages({name, group, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
@@ -31,6 +33,9 @@ export function QueuePages({name, active, live: {data: queues, error, refresh}, 
     return html`<p class="nothing card">${error?.message ?? 'Loading …'}</p>`;
   }
   const queue = queues.find(one => one.name === name);
+  if (queue && group !== undefined) {
+    return html`<${GroupPage} key=${`${name}/${group}`} queue=${queue} group=${group} act=${change} />`;
+  }
   return html`
     ${noted.name === name && noted.warnings.filter(warning => !queue?.warnings?.includes(warning)).map(warning => html`
       <div key=${warning} class="banner warn" role="status">${warning}</div>`)}
@@ -122,6 +127,7 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
             <button class="change" onClick=${edit}>Edit …</button>
             <button class="change" onClick=${rename}>Rename …</button>
             <button class="change" onClick=${remove}>Delete …</button>`}
+          <${SendButton} queue=${queue} act=${act} />
           <button class=${`change ${queue.paused ? 'primary' : ''}`}
                   onClick=${() => act(() => api.pauseQueue(name, !queue.paused), `${name} ${queue.paused ? 'resumed' : 'is paused'}.`)}>
             ${queue.paused ? 'Resume' : 'Pause'}</button>
@@ -141,7 +147,7 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
       <${Figures} queue=${queue} />
       ${queue.group_levels > 0 && html`<${MessageGroups} key=${`${name}-groups`} queue=${name} />`}
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
-                   dead=${queue.stats.dead_letters ?? null} act=${act} />
+                   dead=${queue.stats.dead_letters ?? null} cancellable act=${act} />
       <${Consumers} key=${`${name}-consumers`} queue=${queue} />
       <${Settings} queue=${queue} />`}`;
 }
@@ -197,6 +203,7 @@ function Settings({queue}) {
     ['is_lastvalue', queue.is_lastvalue],
     ...(queue.is_lastvalue ? [['key_expression', queue.key_expression]] : []),
     ['priority_expression', queue.priority_expression ?? 'none'],
+    ['consumers', queue.consumers ?? 'unset'],
     ['group_levels', queue.group_levels ?? 0],
     ['data_retention_period', duration(queue.data_retention_period)],
     ['dispatch_strategy', queue.dispatch_strategy],
@@ -210,6 +217,7 @@ function Settings({queue}) {
     ['ack_timeout', queue.ack_timeout ? duration(queue.ack_timeout) : 'none'],
     ['unsubscribe_grace', queue.unsubscribe_grace ? duration(queue.unsubscribe_grace) : 'none'],
     ['max_deliveries', queue.max_deliveries],
+    ['outcome_queue', queue.outcome_queue ?? 'none'],
     ['dead_letter_queue', queue.dead_letter_queue ?? 'none'],
     ['dead_letter_limits', queue.dead_letter_limits],
     ['dead_letter_bytes', queue.dead_letter_bytes],

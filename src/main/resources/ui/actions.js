@@ -1,0 +1,91 @@
+// An operator's actions on a queue's messages and clients.
+import {html, useState} from './vendor/preact-htm.js';
+import * as api from './api.js';
+import {count} from './format.js';
+import {Confirm} from './parts.js';
+
+/** @typedef {(operation: () => Promise<any>, done: string | ((result: any) => string)) => Promise<void>} Act */
+/** @typedef {{name: string, topic_filter: string, paused?: boolean}} Queue */
+
+/** @param {{deleted: number, inflight?: number, skipped?: number}} result */
+export function deletionResult({deleted, inflight, skipped}) {
+  return [
+    `${count(deleted)} deleted.`,
+    inflight && `${count(inflight)} in flight: the consumer may already have received that.`,
+    skipped && `${count(skipped)} in flight, and not deleted.`,
+  ].filter(Boolean).join(' ');
+}
+
+/**
+ * A button that asks before it acts.
+ *
+ * @param {{label: string, title: string, action: string, danger?: boolean, onConfirm: () => void, children: unknown}} props
+ */
+export function ConfirmButton({label, children, ...dialog}) {
+  const [open, setOpen] = useState(false);
+  return html`
+    <button class="change" onClick=${() => setOpen(true)}>${label} …</button>
+    ${open && html`<${Confirm} open ...${dialog} onClose=${() => setOpen(false)}>${children}<//>`}`;
+}
+
+/** @param {{client: {clientid: string, username?: string}, act: Act}} props */
+export function DisconnectButton({client: {clientid, username = ''}, act}) {
+  return html`
+    <${ConfirmButton} label="Disconnect" title=${`Disconnect ${clientid}?`} action="Disconnect" danger
+                      onConfirm=${() => act(() => api.disconnect(clientid, username), `${clientid} was disconnected.`)}>
+      <p>As after a lost link, its will is published, and a message in flight has had one more failed delivery. The client may reconnect.</p>
+    <//>`;
+}
+
+/**
+ * The queue's filter with the group in place of its first levels, up to the next wildcard.
+ *
+ * @param {string} filter
+ * @param {string | undefined} group
+ */
+function topicStart(filter, group) {
+  const own = group?.split('/') ?? [];
+  return [...own, ...filter.split('/').slice(own.length)].join('/').replace(/[+#].*/, '');
+}
+
+/** @param {{queue: Queue, group?: string, act: Act}} props */
+export function SendButton({queue, group, act}) {
+  // The draft is null while the dialog is closed.
+  const [draft, setDraft] = useState(null);
+  const [problem, setProblem] = useState(null);
+  const [sending, setSending] = useState(false);
+  const open = () => {
+    setProblem(null);
+    setDraft({topic: topicStart(queue.topic_filter, group), payload: '', expiry: ''});
+  };
+  const field = (/** @type {string} */ key) => ({
+    value: draft[key],
+    onInput: (/** @type {{target: HTMLInputElement}} */ event) => setDraft({...draft, [key]: event.target.value}),
+  });
+  const send = async (/** @type {Event} */ event) => {
+    // A refusal must keep the dialog and its text.
+    event.preventDefault();
+    if (sending) {
+      return;
+    }
+    setSending(true);
+    const {topic, payload, expiry} = draft;
+    try {
+      await api.sendMessage(queue.name, {topic, payload, ...expiry && {properties: {message_expiry_interval: Number(expiry)}}});
+      setDraft(null);
+      act(() => Promise.resolve(), `The message is stored in ${queue.name}.`);
+    } catch (refusal) {
+      setProblem(/** @type {Error} */ (refusal).message);
+    }
+    setSending(false);
+  };
+  return html`
+    <button class="change" onClick=${open}>Send a message …</button>
+    ${draft && html`
+      <${Confirm} open title=${`Send a message to ${group ?? queue.name}`} action="Send" onConfirm=${send} onClose=${() => setDraft(null)}>
+        ${problem && html`<p class="problem" role="alert">${problem}</p>`}
+        <label class="named">Topic <input type="text" required autocapitalize="off" spellcheck=${false} ...${field('topic')} /></label>
+        <label class="named">Payload <textarea rows="3" autocapitalize="off" spellcheck=${false} ...${field('payload')}></textarea></label>
+        <label class="named">Expiry in seconds (optional) <input type="number" min="1" ...${field('expiry')} /></label>
+      <//>`}`;
+}

@@ -1,0 +1,156 @@
+// One message group, which is usually a device: its connection, backlog, dead letters and outcomes.
+import {html} from './vendor/preact-htm.js';
+import {ConfirmButton, DisconnectButton, SendButton, deletionResult} from './actions.js';
+import * as api from './api.js';
+import {addressOf} from './concerns.js';
+import {count, duration, moment, some, words} from './format.js';
+import {useLive} from './live.js';
+
+/** @typedef {import('./actions.js').Act} Act */
+/**
+ * @typedef {{id: string, topic: string, time: string, payload: string, encoding: string, redacted?: boolean, reason?: string,
+ *     detail?: string}} Message
+ * @typedef {{id: string, attempts: number, clientid?: string, inflight_ms: number}} Delivery
+ * @typedef {{outcome: string, id: string, topic: string, stored_at: string, settled_at: string, deliveries: number, clientid?: string,
+ *     payload?: string}} Outcome
+ * @typedef {{clientid: string, username?: string, address: string, node: string, since: string, subscriptions: string[]}} Client
+ * @typedef {{group: string, topic_filter: string, backlog: number, consumers: number, messages: Message[], deliveries: Delivery[],
+ *     dead_letters: Message[], dead_letter_queue?: string, forwarded_dead_letters: Message[], outcome_queue?: string,
+ *     outcomes: Outcome[], connections: Client[], warnings: string[]}} View
+ * @typedef {{view: View, place: string, act: Act}} PartProps
+ */
+
+const PREVIEW_LENGTH = 200;
+
+/** @param {{queue: import('./actions.js').Queue, group: string, act: Act}} props */
+export function GroupPage({queue, group, act}) {
+  /** @type {{data: ?View, error: ?Error, refresh: () => Promise<void>}} */
+  const {data: view, error, refresh} = useLive(() => api.messageGroup(queue.name, group), () => {}, 3_000);
+  /** @type {Act} */
+  const change = async (operation, done) => {
+    await act(operation, done);
+    await refresh();
+  };
+  const name = view?.group ?? group;
+  const tone = view?.consumers ? 'ok' : 'disabled';
+  const parts = {view, place: api.messagesOf.queue(queue.name), act: change};
+  return html`
+    <nav class="crumbs" aria-label="Breadcrumb">
+      <a href="#/queues">Queues</a> <span aria-hidden="true">/</span> <a href=${addressOf.queue(queue.name)}>${queue.name}</a>
+      ${' '}<span aria-hidden="true">/</span> <span aria-current="page">${name}</span>
+    </nav>
+    <section class=${`card head ${tone}`}>
+      <div class="title">
+        <h1 tabindex="-1">${name}</h1>
+        ${view && html`
+          <span class=${`pill ${tone}`}>${view.consumers > 0 ? some(view.consumers, 'consumer') : 'no consumer'}</span>
+          <span class="spacer"></span>
+          <${SendButton} queue=${queue} group=${name} act=${change} />`}
+      </div>
+      ${error && html`<p class="reason error" role="alert">${error.message}</p>`}
+      ${queue.paused && html`<p class="reason partial">The queue is paused, so nothing is delivered.</p>`}
+      ${view?.warnings.map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
+    </section>
+    ${view && [Connection, Backlog, DeadLetters, Outcomes].map(part => html`<${part} ...${parts} />`)}`;
+}
+
+/** @param {{title: string, note?: unknown, empty: string, action?: unknown, rows: unknown[]}} props */
+function Part({title, note, empty, action, rows}) {
+  return html`
+    <section class="card settings group-part" aria-label=${title}>
+      <div class="title"><h2>${title}</h2> <span class="muted">${note}</span> <span class="spacer"></span> ${rows.length > 0 && action}</div>
+      ${rows.length > 0 ? html`<ul>${rows}</ul>` : html`<p class="muted">${empty}</p>`}
+    </section>`;
+}
+
+/** @param {{state: string, tone: string, subject: string, payload?: string, facts: unknown[], children?: unknown}} props */
+function Row({state, tone, subject, payload, facts, children}) {
+  return html`
+    <li>
+      <div>
+        <span class=${`pill ${tone}`}>${state}</span> <code>${subject}</code> <samp>${payload}</samp>
+        <small>${facts.filter(Boolean).join(' · ')}</small>
+      </div>
+      ${children}
+    </li>`;
+}
+
+/** @param {Message} message */
+function preview({payload, encoding, redacted}) {
+  if (redacted) {
+    return '(hidden)';
+  }
+  if (encoding === 'base64') {
+    return '(binary)';
+  }
+  return payload.length > PREVIEW_LENGTH ? `${payload.slice(0, PREVIEW_LENGTH)} …` : payload;
+}
+
+/** @param {PartProps} props */
+function Connection({view, act}) {
+  const rows = view.connections.map(client => html`
+    <${Row} key=${client.address} state="connected" tone="ok" subject=${client.clientid}
+            facts=${[`since ${moment(client.since, true)}`, client.username && `user ${client.username}`,
+              `from ${client.address} to ${client.node}`, ...client.subscriptions]}>
+      <${DisconnectButton} client=${client} act=${act} />
+    <//>`);
+  return html`<${Part} title="Connection" rows=${rows} empty="No connected client has a subscription that names this group." />`;
+}
+
+/** @param {PartProps} props */
+function Backlog({view, place, act}) {
+  const cancel = (/** @type {string} */ label, /** @type {string} */ what, /** @type {object} */ selection) => html`
+    <${ConfirmButton} label=${label} title=${`Cancel ${what}?`} action="Delete permanently" danger
+                      onConfirm=${() => act(() => api.deleteMessages(place, {...selection, inflight: true}), deletionResult)}>
+      <p>This cannot be undone. If a message has been sent, the device may already have it, and still act on it.</p>
+    <//>`;
+  const rows = view.messages.map(message => {
+    const delivery = view.deliveries.find(one => one.id === message.id);
+    const sent = delivery?.clientid && `sent to ${delivery.clientid} ${duration(delivery.inflight_ms)} ago`;
+    return html`
+      <${Row} key=${message.id} state=${sent ? 'in flight' : 'waiting'} tone=${sent ? 'partial' : 'disabled'}
+              subject=${message.topic} payload=${preview(message)}
+              facts=${[`stored ${moment(message.time, true)}`, sent, delivery && some(delivery.attempts, 'attempt'), `ID ${message.id}`]}>
+        ${cancel('Cancel', message.topic, {id: message.id})}
+      <//>`;
+  });
+  const all = some(view.backlog, 'message');
+  return html`
+    <${Part} title="Backlog" note=${rows.length < view.backlog ? `the first ${rows.length} of ${all}` : all} rows=${rows}
+             empty="No messages are queued." action=${cancel('Cancel all', `${all} of ${view.group}`, {topic: view.topic_filter})} />`;
+}
+
+/** @param {PartProps} props */
+function DeadLetters({view, place, act}) {
+  const own = view.dead_letters.map(letter => html`
+    <${Row} key=${letter.id} state=${words(letter.reason)} tone="error" subject=${letter.topic} payload=${preview(letter)}
+            facts=${[`stored ${moment(letter.time, true)}`, letter.detail]}>
+      <${ConfirmButton} label="Resend" title=${`Resend ${letter.topic}?`} action="Resend"
+                        onConfirm=${() => act(() => api.resend(place, {id: letter.id}), ({resent}) => `${count(resent)} resent.`)}>
+        <p>The message is added to the end of the backlog.</p>
+      <//>
+    <//>`);
+  const forwarded = view.forwarded_dead_letters.map(letter => html`
+    <${Row} key=${`forwarded ${letter.id}`} state="forwarded" tone="error" subject=${letter.topic} payload=${preview(letter)}
+            facts=${[`in queue ${view.dead_letter_queue} since ${moment(letter.time, true)}`]} />`);
+  const clear = own.length > 0 && html`
+    <${ConfirmButton} label="Delete all" title=${`Delete the dead letters of ${view.group}?`} action="Delete permanently" danger
+                      onConfirm=${() => act(() => api.deleteMessages(place, {state: 'dead', topic: view.topic_filter}), deletionResult)}>
+      <p>This cannot be undone.</p>
+    <//>`;
+  return html`<${Part} title="Dead letters" rows=${[...own, ...forwarded]} action=${clear} empty="None found." />`;
+}
+
+/** @param {PartProps} props */
+function Outcomes({view}) {
+  if (!view.outcome_queue) {
+    return html`<${Part} title="Outcomes" rows=${[]} empty="Outcomes are not recorded. Set the queue's outcome_queue to keep them." />`;
+  }
+  const rows = view.outcomes.map(one => html`
+    <${Row} key=${one.id} state=${words(one.outcome)} tone=${one.outcome === 'acknowledged' ? 'ok' : 'error'}
+            subject=${one.topic} payload=${one.payload}
+            facts=${[`stored ${moment(one.stored_at, true)}`, `settled ${moment(one.settled_at, true)}`,
+              one.deliveries > 0 && some(one.deliveries, 'attempt'), one.clientid && `client ${one.clientid}`]} />`);
+  const source = html`newest first, from <a href=${addressOf.queue(view.outcome_queue)}>${view.outcome_queue}</a>`;
+  return html`<${Part} title="Outcomes" note=${source} rows=${rows} empty="None found. A record is gone once it has been consumed." />`;
+}
