@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -14,7 +15,7 @@ import org.roaringbitmap.RoaringBitmap;
  *  4  number of chunks, each: offset divided by 2^31 (8), length (4), the remainders in Roaring's portable format
  * </pre>
  */
-final class OffsetBitmap {
+public final class OffsetBitmap {
 
     static final long NONE = Long.MAX_VALUE;
 
@@ -34,23 +35,51 @@ final class OffsetBitmap {
         return size;
     }
 
-    void add(long offset) {
+    public void add(long offset) {
         if (chunks.computeIfAbsent(offset >> CHUNK_BITS, any -> new RoaringBitmap())
                 .checkedAdd(remainder(offset))) {
             size++;
         }
     }
 
+    /** Returns whether it was present. */
+    public boolean remove(long offset) {
+        RoaringBitmap chunk = size == 0 ? null : chunks.get(offset >> CHUNK_BITS);
+        if (chunk == null || !chunk.checkedRemove(remainder(offset))) {
+            return false;
+        }
+        size--;
+        if (chunk.isEmpty()) {
+            chunks.remove(offset >> CHUNK_BITS);
+        }
+        return true;
+    }
+
     /** Removes those of {@code [from, to)}. */
     void remove(long from, long to) {
         for (long offset = ceiling(from); offset < to; offset = ceiling(offset)) {
-            RoaringBitmap chunk = chunks.floorEntry(offset >> CHUNK_BITS).getValue();
-            chunk.remove(remainder(offset));
-            size--;
-            if (chunk.isEmpty()) {
-                chunks.remove(offset >> CHUNK_BITS);
-            }
+            remove(offset);
         }
+    }
+
+    /** Moves all offsets from this one on to another set, and returns how many. */
+    public long moveTail(long from, OffsetBitmap target) {
+        long before = size;
+        for (long offset = ceiling(from); offset != NONE; offset = ceiling(offset)) {
+            remove(offset);
+            target.add(offset);
+        }
+        return before - size;
+    }
+
+    public void clear() {
+        chunks.clear();
+        size = 0;
+    }
+
+    /** The lowest offset; null if the set is empty. */
+    public @Nullable Long first() {
+        return size == 0 ? null : ceiling(Long.MIN_VALUE);
     }
 
     /** The lowest offset from this one on, or {@link #NONE}. */

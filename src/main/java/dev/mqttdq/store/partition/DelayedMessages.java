@@ -1,5 +1,6 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.store.engine.OffsetBitmap;
 import java.util.TreeSet;
 
 /**
@@ -12,7 +13,7 @@ final class DelayedMessages {
     static final int MAX_TIMED = 100_000;
 
     private final TreeSet<Delayed> soonest = new TreeSet<>();
-    private final OffsetSet others = new OffsetSet();
+    private final OffsetBitmap others = new OffsetBitmap();
     private long othersFrom = Long.MAX_VALUE;
 
     private record Delayed(long untilMillis, long rank) implements Comparable<Delayed> {
@@ -46,14 +47,13 @@ final class DelayedMessages {
     }
 
     /** Moves the due messages to a set, and all those without a known time if any of them is due. */
-    void drainDue(long nowMillis, OffsetSet target) {
+    void drainDue(long nowMillis, OffsetBitmap target) {
         while (!soonest.isEmpty() && soonest.first().untilMillis() <= nowMillis) {
             target.add(soonest.first().rank());
             soonest.remove(soonest.first());
         }
         if (othersFrom <= nowMillis) {
-            target.addAll(others);
-            others.clear();
+            others.moveTail(Long.MIN_VALUE, target);
             othersFrom = Long.MAX_VALUE;
         }
     }

@@ -1,6 +1,7 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.engine.OffsetBitmap;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.record.StoredRecord;
 import java.util.LinkedHashSet;
@@ -27,20 +28,20 @@ final class DispatchedMessages {
     /** Dispatched and unsettled, by offset. */
     private final TreeMap<Long, Dispatch> byOffset = new TreeMap<>();
     /** Due again, at their original ranks. */
-    private final OffsetSet released = new OffsetSet();
+    private final OffsetBitmap released = new OffsetBitmap();
     /** Due again, alternating with new messages, in the order of their release. */
     private final Set<Long> retried = new LinkedHashSet<>();
     /**
      * Due and never dispatched, although they are before {@link #nextOffset}: they have a priority, or were delayed.
      */
-    private final OffsetSet skipped = new OffsetSet();
+    private final OffsetBitmap skipped = new OffsetBitmap();
 
     private final DelayedMessages delayed = new DelayedMessages();
     /** The offsets of all undispatched messages before {@link #nextOffset}. */
-    private final OffsetSet behind = new OffsetSet();
+    private final OffsetBitmap behind = new OffsetBitmap();
 
     /** The deferred messages, which are not due until they are recalled. */
-    private final OffsetSet deferred = new OffsetSet();
+    private final OffsetBitmap deferred = new OffsetBitmap();
 
     private long deferredCount;
     private long nextOffset;
@@ -113,7 +114,7 @@ final class DispatchedMessages {
         return nextOffset;
     }
 
-    private @Nullable Long first(OffsetSet ranks) {
+    private @Nullable Long first(OffsetBitmap ranks) {
         Long first = ranks.first();
         while (first != null && isGone(first)) {
             ranks.remove(first);

@@ -2,6 +2,7 @@ package dev.mqttdq.store.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.store.engine.OffsetBitmap;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class DelayedMessagesTest {
         int looked = 0;
         for (long now = heldBack.nextMillis(); now < Long.MAX_VALUE; now = heldBack.nextMillis()) {
             assertThat(now).isGreaterThanOrEqualTo(last);
-            OffsetSet due = new OffsetSet();
+            OffsetBitmap due = new OffsetBitmap();
             heldBack.drainDue(now, due);
             for (Long rank = due.first(); rank != null; rank = due.first()) {
                 due.remove(rank);
@@ -44,7 +45,7 @@ class DelayedMessagesTest {
 
     @Test
     void keepsNumbersInOrder() {
-        OffsetSet numbers = new OffsetSet();
+        OffsetBitmap numbers = new OffsetBitmap();
         long[] some = new Random(2).longs(2_000, -100_000, 100_000).toArray();
         LongStream.of(some).forEach(numbers::add);
         numbers.remove(some[0]);
