@@ -40,9 +40,6 @@ final class QueueSubscription implements Subscriber {
     /** The original topic, if the message is delivered with another one. */
     static final String TOPIC = "mqtt-dq-topic";
 
-    /** The client ID of the publisher, for No Local. It is stored with a message, and not delivered. */
-    static final String PUBLISHER = "mqtt-dq-publisher";
-
     /** The size of the Subscription Identifier property, plus the possible growth of the length fields before it. */
     static final int IDENTIFIER_BYTES = 5 + 2;
 
@@ -138,7 +135,10 @@ final class QueueSubscription implements Subscriber {
             return OfferResult.NO_ROOM;
         }
         if (noLocal()
-                && delivery.message().properties().userProperties().contains(new UserProperty(PUBLISHER, clientId()))) {
+                && delivery.message()
+                        .properties()
+                        .userProperties()
+                        .contains(new UserProperty(BridgeMessage.PUBLISHER, clientId()))) {
             return OfferResult.OWN_MESSAGE;
         }
         return window.send(this, delivery, onCapacity);
@@ -190,7 +190,7 @@ final class QueueSubscription implements Subscriber {
         BridgeMessage message = delivery.message();
         String topic = delivery.form() == TopicForm.QUEUE ? subscribed.matching(message.topic()) : message.topic();
         List<UserProperty> properties = new ArrayList<>(message.properties().userProperties());
-        properties.removeIf(property -> property.key().equals(PUBLISHER));
+        properties.removeIf(property -> property.key().equals(BridgeMessage.PUBLISHER));
         if (delivery.id() != null) {
             properties.add(new UserProperty(ID, delivery.id()));
         }

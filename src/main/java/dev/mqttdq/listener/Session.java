@@ -11,6 +11,7 @@ import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.publish.RepeatedPublishes;
 import dev.mqttdq.listener.publish.StallTimer;
+import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
@@ -284,9 +285,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         if (destination.kind() == Destination.Kind.BROKER) {
             // The broker's other subscribers see the property, so it is added only if it is needed.
             boolean noLocal = subscriptions.values().stream().anyMatch(Options::noLocal);
-            return noLocal ? publish.withUserProperty(QueueSubscription.PUBLISHER, name.clientId()) : publish;
+            return noLocal ? publish.withUserProperty(BridgeMessage.PUBLISHER, name.clientId()) : publish;
         }
-        InboundPublish prepared = publish.withUserProperty(QueueSubscription.PUBLISHER, name.clientId());
+        InboundPublish prepared = publish.withUserProperty(BridgeMessage.PUBLISHER, name.clientId());
         Publisher identity = context.routing().identityProperties();
         if (identity.from() != null) {
             prepared = prepared.withUserProperty(identity.from(), name.clientId());

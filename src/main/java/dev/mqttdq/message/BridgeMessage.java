@@ -22,6 +22,16 @@ public record BridgeMessage(
     /** The user property with the time at which a message first reached a bridge. */
     public static final String ARRIVED_AT = "mqtt-dq-arrived-at";
 
+    /** The user property with the publisher's client ID, for No Local. It is stored, and not delivered. */
+    public static final String PUBLISHER = "mqtt-dq-publisher";
+
+    /** The Content Type of a record in an {@code outcome_queue}. */
+    public static final String OUTCOME_TYPE = "application/vnd.mqtt-dq.outcome+json";
+
+    public boolean hasOutcomeType() {
+        return OUTCOME_TYPE.equals(properties.contentType());
+    }
+
     /** Approximate size in memory, in bytes; used to bound in-memory buffers. */
     public int weight() {
         long weight = 128L + payload.length + 2L * topic.length() + properties.weight();

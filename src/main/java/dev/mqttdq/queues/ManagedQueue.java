@@ -222,6 +222,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 .groupedBy(settings.groupLevels())
                 .waitingWhenFull(settings.waitsWhenFull())
                 .droppingExpired()
+                .reportingDepartures(settings.outcomeQueue() != null)
                 .preferring(Priority.of(settings, commonSettings.publisher()));
     }
 
@@ -259,6 +260,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         letters,
                         whyNotRunning(),
                         commonSettings.problem(),
+                        running == null ? null : running.outcomeProblem(),
                         isPaused()),
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
@@ -290,7 +292,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         letters == null ? lastDeadLetters : letters.count(),
                         assessed.findings(),
                         counters.drop(DropReason.DELETED),
-                        counters.drop(DropReason.TOO_OLD)),
+                        counters.drop(DropReason.TOO_OLD),
+                        counters.skippedOutcomes().sum()),
                 isPaused(),
                 session.notices());
     }

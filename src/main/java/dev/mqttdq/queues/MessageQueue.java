@@ -85,6 +85,9 @@ final class MessageQueue implements Running, QueueOperations {
     private volatile InboundFlow inbound;
 
     private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
+    /** Null until the queue gets an {@code outcome_queue}. */
+    private volatile @Nullable OutcomeWriter outcomes;
+
     private boolean leaving;
     private boolean paused;
 
@@ -146,6 +149,9 @@ final class MessageQueue implements Running, QueueOperations {
         PartitionSettings storage = managed.partitionSettings(this::deadLetterEvicted);
         intake.reconfigure(settings, managed.commonSettings().publisher());
         store.reconfigure(storage);
+        if (outcomes == null && settings.outcomeQueue() != null) {
+            outcomes = new OutcomeWriter(managed, store, context, loop, dispatcher);
+        }
         deadLetters.reconfigure(deadLetterBytes());
         String former = settings.renamedFrom();
         Set<String> names = new HashSet<>(Set.of(managed.name()));
@@ -309,11 +315,21 @@ final class MessageQueue implements Running, QueueOperations {
 
     @Override
     public long remaining() {
-        return stored().messages();
+        OutcomeWriter writer = outcomes;
+        return stored().messages() + (writer == null ? 0 : writer.buffered());
+    }
+
+    @Nullable
+    String outcomeProblem() {
+        OutcomeWriter writer = outcomes;
+        return writer == null ? null : writer.problem();
     }
 
     @Override
     public String whyRemaining() {
+        if (stored().messages() == 0 && remaining() > 0) {
+            return "its outcomes have not reached its outcome_queue yet";
+        }
         return managed.dispatched.consumers.get() == 0
                 ? "it has no consumers"
                 : "its consumers have not acknowledged all messages yet";
@@ -379,6 +395,11 @@ final class MessageQueue implements Running, QueueOperations {
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
+    /** Completes when another queue's outcomes are stored, or fails if this queue cannot store now. Thread-safe. */
+    CompletableFuture<Void> putOutcomes(List<BridgeMessage> records) {
+        return OutcomeWriter.append(store, records, intake::keyOrNone);
+    }
+
     /** Completes when the message is stored. */
     CompletableFuture<Void> put(BridgeMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
@@ -427,7 +448,12 @@ final class MessageQueue implements Running, QueueOperations {
         try {
             inbound.drainAndStop();
         } finally {
-            store.close();
+            OutcomeWriter writer = outcomes;
+            if (writer == null) {
+                store.close();
+            } else {
+                writer.closeWithStore();
+            }
             deadLetters.close(context.network().platform().waiter());
             loop.close();
         }

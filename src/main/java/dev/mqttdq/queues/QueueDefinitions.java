@@ -4,14 +4,17 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.validation.CapacityRules;
+import dev.mqttdq.config.validation.OutcomeRules;
 import dev.mqttdq.config.validation.SourceRules;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
@@ -24,6 +27,7 @@ import java.util.stream.Stream;
  */
 final class QueueDefinitions {
 
+    private final QueueContext context;
     private final QueueRegistry registry;
     private final QueueStores stores;
     private final QueueLifecycle queues;
@@ -35,6 +39,7 @@ final class QueueDefinitions {
 
     QueueDefinitions(QueueContext context, QueueLifecycle queues, Supplier<Configuration> configurations) {
         this.configurations = configurations;
+        this.context = context;
         this.registry = context.registry();
         this.stores = context.stores();
         this.queues = queues;
@@ -62,7 +67,9 @@ final class QueueDefinitions {
         SourceRules.problem(configurations.get(), settings, false).ifPresent(rule -> {
             throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, "source: " + rule);
         });
-        SourceRules.conflicts(configurations.get(), settings).forEach((key, rule) -> {
+        Map<String, String> conflicts = new TreeMap<>(SourceRules.conflicts(configurations.get(), settings));
+        conflicts.putAll(OutcomeRules.conflicts(settings, context::settingsOf));
+        conflicts.forEach((key, rule) -> {
             throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, key + ": " + rule);
         });
     }

@@ -281,7 +281,11 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void putAll(String name, List<BridgeMessage> messages) {
-        messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
+        if (messages.stream().allMatch(BridgeMessage::hasOutcomeType)) {
+            StoredMessages.answer(owned(name).putOutcomes(messages));
+        } else {
+            messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
+        }
     }
 
     @Override
@@ -370,9 +374,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public Optional<MessageQueueSettings> settingsOf(String name) {
-        return registry.serving(name)
-                .map(QueueDefinition::settings)
-                .or(() -> Optional.ofNullable(instances.queuesOfPeers().get(name)));
+        return context.settingsOf(name);
     }
 
     /** Includes the declared queues, because a shared registry may still be loading. */

@@ -33,6 +33,7 @@ final class QueueStatus {
     private final QueueCounters counters;
     private final Evictions evictions;
     private final LimitDrops clockSteps;
+    private final LimitDrops skippedOutcomes;
     private final Dispatcher.Counters dispatched;
 
     /**
@@ -46,6 +47,7 @@ final class QueueStatus {
             @Nullable DeadLetters deadLetters,
             @Nullable String notRunning,
             @Nullable String sourceProblem,
+            @Nullable String outcomeProblem,
             boolean paused) {}
 
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
@@ -56,6 +58,7 @@ final class QueueStatus {
         this.counters = counters;
         this.evictions = evictions;
         clockSteps = new LimitDrops(counters, DropReason.CLOCK_STEP);
+        skippedOutcomes = new LimitDrops(counters.skippedOutcomes()::sum);
     }
 
     Result assess(Facts queue, long nowNanos) {
@@ -152,6 +155,13 @@ final class QueueStatus {
         }
         Optional.ofNullable(dispatched.silentFinding).ifPresent(found::add);
         found.addAll(dispatched.findings);
+        if (skippedOutcomes.hasRecentLoss(false, nowNanos)) {
+            found.add(
+                    Kind.OUTCOMES.with(
+                            "some messages have left without an outcome, which could not be stored; check the disk and the outcome_queue"));
+        } else {
+            add(found, Kind.OUTCOMES, queue.outcomeProblem());
+        }
         if (clockSteps.hasRecentLoss(false, nowNanos) && isKept(DropReason.CLOCK_STEP, queue)) {
             found.add(
                     Kind.DEAD_LETTERS.with(

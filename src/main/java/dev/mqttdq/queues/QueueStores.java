@@ -21,7 +21,8 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stored state of each queue: its log, its dead letters, and the catalog entries {@code <id>.sent}
+ * The stored state of each queue: its log, its dead letters, its buffered outcomes, and the catalog entries
+ * {@code <id>.sent}
  * ({@link SentMark}) and {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits nothing. Methods
  * throw {@link StorageException}.
  */
@@ -60,6 +61,16 @@ final class QueueStores {
             onOpening.accept(opening);
             return opening;
         });
+    }
+
+    boolean hasOutcomeBuffer(String id) {
+        return engine.logs().exists(engine.outcomeLog(id));
+    }
+
+    CompletableFuture<PartitionQueue> openOutcomeBuffer(
+            QueueDefinition definition, PartitionSettings settings, QueueCounters counters) {
+        PartitionId id = new PartitionId("$queue/" + definition.name() + "-outcomes", 0);
+        return partitions.begin(engine.outcomeLog(definition.id()), id, settings, counters);
     }
 
     SentMark sent(String id, @Nullable ToIntFunction<BridgeMessage> priority) {
@@ -106,6 +117,7 @@ final class QueueStores {
 
     /** Deletes a closed queue. */
     void delete(String id) {
+        engine.logs().delete(engine.outcomeLog(id));
         engine.logs().delete(engine.deadLetterLog(id));
 
         engine.logs().delete(directory(id));

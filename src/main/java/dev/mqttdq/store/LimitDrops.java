@@ -1,6 +1,7 @@
 package dev.mqttdq.store;
 
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Detects that a partition drops messages for one reason, by comparing its counter. Thread-safe. */
@@ -12,8 +13,7 @@ public final class LimitDrops {
     /** A loss has ended once no further one was noticed for this long. */
     public static final Duration ONGOING = Duration.ofSeconds(15);
 
-    private final QueueCounters counters;
-    private final DropReason reason;
+    private final LongSupplier counter;
     private long seen;
     private @Nullable Long noticedAtNanos;
 
@@ -22,13 +22,16 @@ public final class LimitDrops {
     }
 
     public LimitDrops(QueueCounters counters, DropReason reason) {
-        this.reason = reason;
-        this.counters = counters;
+        this(() -> counters.drop(reason) - counters.inherited(reason));
+    }
+
+    public LimitDrops(LongSupplier counter) {
+        this.counter = counter;
     }
 
     /** @param kept whether the messages dropped since the last call became dead letters, and so are not lost */
     public synchronized boolean hasRecentLoss(boolean kept, long nowNanos) {
-        long dropped = counters.drop(reason) - counters.inherited(reason);
+        long dropped = counter.getAsLong();
         if (dropped > seen && !kept) {
             noticedAtNanos = nowNanos;
         }

@@ -203,6 +203,17 @@ public interface PartitionQueue extends AutoCloseable {
     /** Like {@link #delete}, with any outcome. */
     CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement);
 
+    /**
+     * Requests the next messages that have left a partition with {@link PartitionSettings#reportsDepartures}, for any
+     * reason. Their settlement is not stored before {@link #confirmDepartures}, which must precede the next poll.
+     */
+    void pollDepartures(Consumer<List<Departure>> listener);
+
+    void confirmDepartures();
+
+    /** Completes when all departures so far are confirmed. Fails as {@link #browse} does. */
+    CompletableFuture<Void> flushDepartures();
+
     /** The state as of the last completed step, and broken while a step hangs; never blocks. */
     PartitionSnapshot snapshot();
 

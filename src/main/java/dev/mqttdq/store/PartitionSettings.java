@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param waitsWhenFull whether appends wait at {@code maxTotalBytes} and the size limits, so that nothing is dropped
  * @param groupLevels the number of topic levels that form a message's group; 0 for no groups. Not with priorities.
  * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
+ * @param reportsDepartures whether each settlement waits for {@link PartitionQueue#confirmDepartures}
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -31,7 +32,8 @@ public record PartitionSettings(
         Duration commitInterval,
         boolean waitsWhenFull,
         int groupLevels,
-        boolean dropsExpired) {
+        boolean dropsExpired,
+        boolean reportsDepartures) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -65,7 +67,7 @@ public record PartitionSettings(
             Use use,
             QueueLimits limits,
             @Nullable ToIntFunction<BridgeMessage> priority) {
-        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false, 0, false);
+        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false, 0, false, false);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -95,7 +97,8 @@ public record PartitionSettings(
                 commitInterval,
                 waitsWhenFull,
                 groupLevels,
-                dropsExpired);
+                dropsExpired,
+                reportsDepartures);
     }
 
     /** A copy with this commit interval. */
@@ -110,7 +113,8 @@ public record PartitionSettings(
                 interval,
                 waitsWhenFull,
                 groupLevels,
-                dropsExpired);
+                dropsExpired,
+                reportsDepartures);
     }
 
     public PartitionSettings waitingWhenFull(boolean waits) {
@@ -124,7 +128,8 @@ public record PartitionSettings(
                 commitInterval,
                 waits,
                 groupLevels,
-                dropsExpired);
+                dropsExpired,
+                reportsDepartures);
     }
 
     public PartitionSettings groupedBy(int levels) {
@@ -138,7 +143,8 @@ public record PartitionSettings(
                 commitInterval,
                 waitsWhenFull,
                 levels,
-                dropsExpired);
+                dropsExpired,
+                reportsDepartures);
     }
 
     public PartitionSettings droppingExpired() {
@@ -152,6 +158,22 @@ public record PartitionSettings(
                 commitInterval,
                 waitsWhenFull,
                 groupLevels,
-                true);
+                true,
+                reportsDepartures);
+    }
+
+    public PartitionSettings reportingDepartures(boolean reports) {
+        return new PartitionSettings(
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                commitInterval,
+                waitsWhenFull,
+                groupLevels,
+                dropsExpired,
+                reports);
     }
 }

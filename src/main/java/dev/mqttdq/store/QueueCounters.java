@@ -23,6 +23,7 @@ public final class QueueCounters {
     /** Queued messages that were counted before their partitions closed, and that no partition has found again yet. */
     private final AtomicLong toFindAgain = new AtomicLong();
 
+    private final LongAdder skippedOutcomes = new LongAdder();
     private final EvictionObserver evictions;
 
     /** Learns of each message that a limit removes, on the partition's thread. It must not block. */
@@ -37,6 +38,11 @@ public final class QueueCounters {
 
     public QueueCounters(EvictionObserver evictions) {
         this.evictions = evictions;
+    }
+
+    /** Messages that left a queue with an {@code outcome_queue} without a stored outcome. */
+    public LongAdder skippedOutcomes() {
+        return skippedOutcomes;
     }
 
     public EvictionObserver evictions() {

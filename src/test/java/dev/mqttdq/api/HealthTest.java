@@ -245,6 +245,7 @@ class HealthTest {
                 0,
                 FakeQueues.findings(problem),
                 0,
+                0,
                 0);
     }
 

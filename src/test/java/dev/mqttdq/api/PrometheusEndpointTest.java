@@ -148,6 +148,7 @@ class PrometheusEndpointTest {
                         0,
                         FakeQueues.findings("locked"),
                         0,
+                        0,
                         0));
         meters.refresh();
 

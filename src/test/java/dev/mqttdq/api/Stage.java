@@ -109,6 +109,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 problem == null ? 0 : 2,
                 FakeQueues.findings(problem),
                 0,
+                0,
                 0);
     }
 }

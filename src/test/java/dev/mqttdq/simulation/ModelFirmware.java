@@ -68,7 +68,9 @@ final class ModelFirmware {
     /** Also stands for a power failure. */
     void sleep() {
         sleeps++;
-        link.abandon();
+        if (link != null) {
+            link.abandon();
+        }
     }
 
     void cycle(int awakeSeconds, int asleepSeconds) {

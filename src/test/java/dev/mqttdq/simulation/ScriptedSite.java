@@ -81,6 +81,14 @@ final class ScriptedSite implements AutoCloseable {
     private int starts;
     private int crashes;
     private boolean diskExhausted;
+
+/** Whether the next process keeps the disk, which knows what is durable. */
+private boolean rebooted;
+
+    /** That of the current process. */
+    @Nullable
+    SimulatedDisk disk;
+
     private @Nullable SimulatedPlatform platform;
     private @Nullable BridgeAssembly bridges;
 
@@ -108,7 +116,10 @@ final class ScriptedSite implements AutoCloseable {
         SimulatedPlatform process =
                 new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
         platform = process;
-        SimulatedDisk disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
+        if (!rebooted) {
+disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
+}
+rebooted = false;
         disk.setExhausted(diskExhausted);
         Engine engine = disk.engine(configuration, scheduler.clock());
         InstantSource clock = scheduler.clock();
@@ -238,6 +249,15 @@ final class ScriptedSite implements AutoCloseable {
         FileSystemUtils.copyRecursively(files, data());
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.REFUSING));
         stop();
+        List.of(uplink, loopback).forEach(link -> link.setState(Link.State.UP));
+    }
+
+    /** Continues after {@link SimulatedDisk#failPower} with what was durable then. */
+    void reboot() {
+        List.of(uplink, loopback).forEach(link -> link.setState(Link.State.REFUSING));
+        stop();
+        disk.reboot();
+rebooted = true;
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.UP));
     }
 

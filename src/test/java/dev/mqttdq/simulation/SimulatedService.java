@@ -68,6 +68,11 @@ final class SimulatedService implements ActiveConfiguration {
         public LogId deadLetterLog(String queueId) {
             return disk.deadLetterLog(queueId);
         }
+
+        @Override
+        public LogId outcomeLog(String queueId) {
+            return disk.outcomeLog(queueId);
+        }
     }
 
     /**

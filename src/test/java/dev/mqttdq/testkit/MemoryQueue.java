@@ -8,6 +8,7 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
@@ -437,4 +438,19 @@ public final class MemoryQueue implements PartitionQueue {
 
     @Override
     public void close() {}
+
+    @Override
+    public void pollDepartures(Consumer<List<Departure>> listener) {
+        throw new UnsupportedOperationException("without outcomes");
+    }
+
+    @Override
+    public void confirmDepartures() {
+        throw new UnsupportedOperationException("without outcomes");
+    }
+
+    @Override
+    public CompletableFuture<Void> flushDepartures() {
+        throw new UnsupportedOperationException("without outcomes");
+    }
 }

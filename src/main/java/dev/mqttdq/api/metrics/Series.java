@@ -280,6 +280,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     QueueStats::tooOld),
             QUEUE.series("mqtt_dq_queue_deleted_total", "Messages that an operator deleted", QueueStats::deleted),
             QUEUE.series(
+                    "mqtt_dq_queue_skipped_outcomes_total",
+                    "Messages that left without a record in the outcome_queue",
+                    QueueStats::skippedOutcomes),
+            QUEUE.series(
                     "mqtt_dq_queue_dropped_total",
                     "Messages dropped: over a limit, rejected too often, corrupt, or without a key",
                     QueueStats::dropped),

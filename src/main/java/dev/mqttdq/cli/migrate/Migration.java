@@ -158,6 +158,14 @@ public final class Migration {
                     kafka.deadLetterLog(queue.id()),
                     targets,
                     key -> key);
+            if (disk.logs().exists(disk.outcomeLog(queue.id()))) {
+                total += copy(
+                        "Queue " + queue.name() + ", buffered outcomes",
+                        disk.outcomeLog(queue.id()),
+                        kafka.outcomeLog(queue.id()),
+                        targets,
+                        key -> key);
+            }
         }
         return total;
     }

@@ -481,6 +481,7 @@ public final class ConfigurationRules {
             findings.refuse("queues.enable", false, "must not be false if queues are declared");
         }
         check(queues.options().autoCreate(), "queues.auto_create", findings);
+        OutcomeRules.check(queues.declared(), findings);
         LikelyMistakes.ofTemplate(queues.options().autoCreate(), queues)
                 .forEach(warning -> findings.warn("queues." + warning));
         queues.listener().users().forEach((name, password) -> {

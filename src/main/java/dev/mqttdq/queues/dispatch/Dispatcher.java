@@ -56,6 +56,7 @@ public final class Dispatcher {
     private final Redelivery redelivery;
     private final ConsumerWatch watch;
     private final GroupProblems groupProblems;
+    private final DeliveryLog deliveryLog = new DeliveryLog();
 
     /** The consumers that have unsubscribed and may still acknowledge, with the timers of their grace periods. */
     private final Map<Consumer, Future<?>> leaving = new LinkedHashMap<>();
@@ -104,6 +105,7 @@ public final class Dispatcher {
         redelivery = new Redelivery(settings, store, context, consumers, groupProblems, this::proceed);
         watch = new ConsumerWatch(loop, redelivery, consumers, groupProblems, counters, this::timedOut);
         watch.reconfigure(settings);
+        deliveryLog.reconfigure(settings);
     }
 
     /** Applies new settings from the next message on. */
@@ -112,6 +114,7 @@ public final class Dispatcher {
         consumers.reconfigure(next);
         redelivery.reconfigure(next);
         watch.reconfigure(next);
+        deliveryLog.reconfigure(next);
         List<Consumer> newestFirst = new ArrayList<>(consumers.receiving());
         Collections.reverse(newestFirst);
         newestFirst.forEach(this::takeOverGroup);
@@ -215,6 +218,15 @@ public final class Dispatcher {
         proceed();
     }
 
+    public DeliveryLog deliveryLog() {
+        return deliveryLog;
+    }
+
+    /** The value of {@code mqtt-dq-id}. */
+    public String messageId(StoredMessage stored) {
+        return context.queueId() + "-" + context.sent().messageId(stored.offset(), stored.message());
+    }
+
     public List<ConsumerView> consumers() {
         return attached().map(consumer -> consumer.view(loop.nanoTime())).toList();
     }
@@ -285,6 +297,7 @@ public final class Dispatcher {
                 redelivery.rejected(consumer, sent.message());
             }
         } else if (consumer.respondedLate(sent, now) && consumed) {
+            deliveryLog.acknowledgedLate(sent.message().offset, consumer.clientId());
             redelivery.acknowledgedLate(sent.message().offset);
         }
         if (leaving.containsKey(consumer) && consumer.isIdle()) {
@@ -364,10 +377,7 @@ public final class Dispatcher {
         InstantSource clock = context.wallClock();
         Optional<BridgeMessage> message = stored.message().correctedBy(clock).unexpired(clock.millis());
         if (message.isPresent()) {
-            offer(
-                    state,
-                    context.queueId() + "-" + context.sent().messageId(stored.offset(), stored.message()),
-                    message.get());
+            offer(state, messageId(stored), message.get());
         } else if (stored.message().isExpiredByClockStep(clock)) {
             redelivery.deadLetter(stored, DropReason.CLOCK_STEP, 0, DeadLetter.CLOCK_STEP_DETAIL);
         } else {
@@ -392,6 +402,7 @@ public final class Dispatcher {
             switch (result) {
                 case SENT -> {
                     state.attempts++;
+                    deliveryLog.delivered(state.offset, consumer.clientId());
                     state.awaitsIdleConsumer = false;
                     counters.delivered.increment();
                     counters.inflight.incrementAndGet();

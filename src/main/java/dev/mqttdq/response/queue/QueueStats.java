@@ -29,6 +29,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param findings All current conditions, losses first
  * @param deleted Messages that an operator deleted
  * @param tooOld The part of {@code expired} that {@code data_retention_period} removed
+ * @param skippedOutcomes Messages that left without a record in the {@code outcome_queue}
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -52,7 +53,8 @@ public record QueueStats(
         long deadLetters,
         List<QueueFinding> findings,
         long deleted,
-        long tooOld) {
+        long tooOld,
+        long skippedOutcomes) {
 
     public boolean hasCriticalProblem() {
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));

@@ -57,6 +57,11 @@ public final class DiskEngine implements Engine {
     }
 
     @Override
+    public LogId outcomeLog(String queueId) {
+        return queueLog(queueId + "-outcomes");
+    }
+
+    @Override
     public Catalog catalog() {
         return catalog;
     }

@@ -17,6 +17,9 @@ public interface Engine {
 
     LogId deadLetterLog(String queueId);
 
+    /** Buffers a queue's outcomes while its {@code outcome_queue} is at another instance, or unavailable. */
+    LogId outcomeLog(String queueId);
+
     Catalog catalog();
 
     Ownership ownership();

@@ -292,6 +292,12 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         return KafkaLogStore.deadLetters(queueLog(queueId));
     }
 
+    /** A queue has no replay, so that topic of its unit is free. */
+    @Override
+    public LogId outcomeLog(String queueId) {
+        return KafkaLogStore.delivered(queueLog(queueId));
+    }
+
     @Override
     public Catalog catalog() {
         return catalog;

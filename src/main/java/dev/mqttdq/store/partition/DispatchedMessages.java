@@ -2,7 +2,6 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.engine.OffsetBitmap;
-import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.record.StoredRecord;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -24,7 +23,7 @@ final class DispatchedMessages {
 
     private static final int PRIORITY_SHIFT = 48;
 
-    private final SettledOffsets settled;
+    private final Settlements settled;
     /** Dispatched and unsettled, by offset. */
     private final TreeMap<Long, Dispatch> byOffset = new TreeMap<>();
     /** Due again, at their original ranks. */
@@ -62,7 +61,7 @@ final class DispatchedMessages {
             long arrivedAtMillis,
             @Nullable DropReason outdated) {}
 
-    DispatchedMessages(SettledOffsets settled) {
+    DispatchedMessages(Settlements settled) {
         this.settled = settled;
         this.nextOffset = settled.low();
     }

@@ -27,6 +27,9 @@ final class LimitEnforcer {
     /** A forward step of the wall clock is noticed within this time. */
     private static final long LONGEST_WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
 
+    /** Delays must still end while drops wait for their outcomes. */
+    private static final long BACKLOGGED_WAIT_NANOS = Duration.ofMillis(100).toNanos();
+
     private final PartitionContent content;
     private final InstantSource clock;
     private QueueLimits limits;
@@ -106,6 +109,10 @@ final class LimitEnforcer {
     }
 
     void step() {
+        if (content.settlements().isBacklogged()) {
+            content.indexes().fillGroups();
+            return;
+        }
         if (!content.indexes().dropExpired()) {
             // No valid message may be dropped while expired ones take up the room.
             unfinished = true;
@@ -151,6 +158,9 @@ final class LimitEnforcer {
      * How long until the next step, in nanoseconds; {@link Long#MAX_VALUE} if none is needed until something changes.
      */
     long waitNanos() {
+        if (content.settlements().isBacklogged()) {
+            return BACKLOGGED_WAIT_NANOS;
+        }
         long wait = content.indexes().waitNanos();
         if (!canEvict()) {
             return wait;

@@ -2,6 +2,7 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionQueue;
@@ -170,7 +171,29 @@ final class LogPartitionQueue implements PartitionQueue {
 
     @Override
     public CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement) {
-        return submit(content -> content.settleQueued(offsets, settlement));
+        CompletableFuture<Integer> count = submit(content -> content.settleQueued(offsets, settlement));
+        // Otherwise a large deletion would outrun its outcomes.
+        return settings.reportsDepartures() ? count.thenCombine(flushDepartures(), (settled, done) -> settled) : count;
+    }
+
+    @Override
+    public void pollDepartures(Consumer<List<Departure>> listener) {
+        inbox.offer(() -> worker.reads().pollDepartures(listener));
+    }
+
+    @Override
+    public void confirmDepartures() {
+        inbox.offer(() -> worker.ifOpen(open -> open.settlements().confirmBatch()));
+    }
+
+    @Override
+    public CompletableFuture<Void> flushDepartures() {
+        return submit(content -> {
+                    CompletableFuture<Void> flushed = new CompletableFuture<>();
+                    content.settlements().afterFlush(() -> flushed.complete(null));
+                    return flushed;
+                })
+                .thenCompose(Function.identity());
     }
 
     private <T> CompletableFuture<T> submit(Function<PartitionContent, T> operation) {

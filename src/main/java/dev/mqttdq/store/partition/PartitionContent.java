@@ -9,7 +9,6 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.PartitionLog;
-import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.index.GroupIndex;
 import dev.mqttdq.store.record.StoredRecord;
@@ -37,7 +36,7 @@ final class PartitionContent {
 
     private final PartitionId id;
 
-    private final SettledOffsets settled;
+    private final Settlements settled;
     private final PartitionLog log;
     private final PendingSettlements unrecorded = new PendingSettlements();
     private final DispatchedMessages dispatched;
@@ -57,7 +56,7 @@ final class PartitionContent {
     PartitionContent(PartitionContext context, PartitionSettings settings, PartitionLog log) {
         this.id = context.id();
         this.log = log;
-        this.settled = log.settled();
+        this.settled = new Settlements(context, log, unrecorded, settings.reportsDepartures());
         this.dispatched = new DispatchedMessages(settled);
         this.settings = settings;
         this.clock = context.clock();
@@ -69,9 +68,14 @@ final class PartitionContent {
 
     /** Limits apply at once; the other settings with the next {@link PartitionIndexes#build}. */
     void reconfigure(PartitionSettings next) {
+        settled.reconfigure(next);
         limits.reconfigure(next);
         indexes.reconfigure(next);
         settings = next;
+    }
+
+    Settlements settlements() {
+        return settled;
     }
 
     PartitionIndexes indexes() {
@@ -89,14 +93,15 @@ final class PartitionContent {
     /** Drops a message now, or else if its reader releases it. */
     void dropWhenQueued(long offset, int bytes, DropReason reason) {
         if (!dispatched.markOutdated(offset, reason) && !settled.contains(offset)) {
-            markSettled(offset, bytes);
-            unrecorded.add(Settlement.dropped(reason), 0, 1);
+            markSettled(offset, bytes, Settlement.dropped(reason), false);
         }
     }
 
-    /** Reads the unsettled records of {@code [from, to)}, in order. */
+    /** Reads the records of {@code [from, to)} that the log must keep, in order. */
     void read(long from, long to, Consumer<StoredRecord> reader) {
-        for (long offset = settled.next(from); offset < to; offset = settled.next(offset)) {
+        for (long offset = log.settled().next(from);
+                offset < to;
+                offset = log.settled().next(offset)) {
             StoredRecord record = record(offset);
             if (record != null) {
                 reader.accept(record);
@@ -124,7 +129,7 @@ final class PartitionContent {
     }
 
     Totals totals() {
-        return log.totals();
+        return settled.remaining();
     }
 
     int dispatched() {
@@ -232,6 +237,16 @@ final class PartitionContent {
      */
     void evict(StoredRecord record, DropReason reason) {
         BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
+        if (evictionHandler == null && trimsHistory(reason)) {
+            StoredMessage trimmed = decode(record);
+            if (trimmed == null) {
+                return;
+            }
+            if (trimmed.message().hasOutcomeType()) {
+                drop(record, DropReason.REPLACED);
+                return;
+            }
+        }
         if (evictionHandler == null) {
             indexes.reportEviction(record.offset(), reason);
             drop(record, reason);
@@ -247,9 +262,15 @@ final class PartitionContent {
         }
     }
 
+    /** With a group limit, outcome records are each device's recent history, so removing old ones is no loss. */
+    private boolean trimsHistory(DropReason reason) {
+        return settings.groupLevels() > 0
+                && settings.limits().maxGroupMessages() < Long.MAX_VALUE
+                && (reason == DropReason.GROUP_LIMIT || reason == DropReason.TOO_OLD);
+    }
+
     private void drop(StoredRecord record, DropReason reason) {
-        markSettled(record.offset(), record.size());
-        unrecorded.add(Settlement.dropped(reason), 0, 1);
+        markSettled(record.offset(), record.size(), Settlement.dropped(reason), false);
     }
 
     /**
@@ -293,8 +314,7 @@ final class PartitionContent {
         for (long offset : offsets) {
             StoredRecord record = dispatched.get(offset) == null ? unsettledRecord(offset) : null;
             if (record != null) {
-                markSettled(offset, record.size());
-                unrecorded.add(settlement, 0, 1);
+                markSettled(offset, record.size(), settlement, false);
                 count++;
             }
         }
@@ -315,12 +335,21 @@ final class PartitionContent {
         return record == null ? null : decode(record);
     }
 
+    /** Reads a message whose settlement waits for its outcome; null if it is lost. */
+    @Nullable
+    StoredMessage readDeparted(long offset) {
+        StoredRecord record = null;
+        while (record == null && settled.isWaiting(offset)) {
+            record = record(offset);
+        }
+        return record == null ? null : decode(record);
+    }
+
     /** Settles a dispatched message; does nothing for any other. */
     void settle(long offset, Settlement settlement) {
         DispatchedMessages.Dispatch message = dispatched.remove(offset);
         if (message != null) {
-            markSettled(offset, message.bytes());
-            unrecorded.add(settlement, 1, 0);
+            markSettled(offset, message.bytes(), settlement, true);
         }
         // Its group has waited even if the message was dropped meanwhile.
         indexes.returned(offset);
@@ -424,6 +453,7 @@ final class PartitionContent {
 
     private void lose(long from, long to) {
         long lost = log.lose(from, to);
+        settled.lost(from, to, lost);
         int gone = dispatched.remove(from, to);
         dispatched.forgetDeferred(from, to);
         limits.settled(from, to);
@@ -432,19 +462,19 @@ final class PartitionContent {
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
     }
 
-    private void markSettled(long offset, int bytes) {
+    private void markSettled(long offset, int bytes, Settlement settlement, boolean wasDispatched) {
         Assert.state(offset < log.endOffset(), "a message is settled that was not appended");
         Assert.state(offset >= settled.low(), "a message is settled twice");
-        limits.settled(offset, offset + 1);
-        dispatched.forgetDeferred(offset, offset + 1);
-        log.settle(offset, bytes);
-        indexes.removed(offset);
+        // The older values first, because only this message shows that they are outdated.
         for (long older : superseded.takeOlderThan(offset)) {
             DispatchedMessages.Dispatch message = dispatched.remove(older);
             if (message != null) {
-                markSettled(older, message.bytes());
-                unrecorded.add(Settlement.dropped(DropReason.REPLACED), 1, 0);
+                markSettled(older, message.bytes(), Settlement.dropped(DropReason.REPLACED), true);
             }
         }
+        limits.settled(offset, offset + 1);
+        dispatched.forgetDeferred(offset, offset + 1);
+        settled.add(offset, bytes, settlement, wasDispatched);
+        indexes.removed(offset);
     }
 }

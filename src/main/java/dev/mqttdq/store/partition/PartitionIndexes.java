@@ -213,6 +213,9 @@ final class PartitionIndexes {
     }
 
     private void add(MessageTag tag) {
+        if (content.settlements().isWaiting(tag.offset())) {
+            return;
+        }
         if (keys != null && tag.key() != null) {
             KeyIndex.Newest added = new KeyIndex.Newest(tag.offset(), tag.bytes(), tag.resentArrival());
             KeyIndex.Newest outdated = keys.put(tag.key(), added, settled);
@@ -293,7 +296,7 @@ final class PartitionIndexes {
             return;
         }
         for (int i = 0; i < OFFSETS_PER_STEP && ungroupedFrom != GroupIndex.NONE; i++) {
-            long offset = settled.next(ungroupedFrom);
+            long offset = content.settlements().next(ungroupedFrom);
             if (offset >= log.endOffset()) {
                 ungroupedFrom = GroupIndex.NONE;
             } else if (index.hasRoom()) {

@@ -249,6 +249,7 @@ final class PartitionWorker {
                 storing.start(() -> appends.writeBatch(open));
             }
 
+            open.content().settlements().close();
             if (open.needsCheckpoint() && checkpointing.failure() == null) {
                 checkpointing.start(open::checkpoint);
             }

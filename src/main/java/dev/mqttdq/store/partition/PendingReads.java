@@ -1,5 +1,6 @@
 package dev.mqttdq.store.partition;
 
+import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.StoredMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ final class PendingReads {
 
     private @Nullable Poll poll;
     private @Nullable Poll groupPoll;
+    private @Nullable Consumer<List<Departure>> departurePoll;
     private long heldFrom = Long.MAX_VALUE;
     private Predicate<StoredMessage> outdated = message -> false;
 
@@ -39,6 +41,10 @@ final class PendingReads {
 
     void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
         groupPoll = new Poll(maxMessages, maxBytes, true, listener);
+    }
+
+    void pollDepartures(Consumer<List<Departure>> listener) {
+        departurePoll = listener;
     }
 
     void fetch(long offset, Consumer<List<StoredMessage>> listener) {
@@ -80,6 +86,14 @@ final class PendingReads {
         }
         if (poll != null) {
             dispatch(content, poll);
+        }
+        while (departurePoll != null && content.settlements().hasWaiting()) {
+            Consumer<List<Departure>> listener = departurePoll;
+            List<Departure> batch = content.settlements().nextBatch(content::readDeparted);
+            if (!batch.isEmpty()) {
+                departurePoll = null;
+                context.callListener(() -> listener.accept(batch));
+            }
         }
     }
 

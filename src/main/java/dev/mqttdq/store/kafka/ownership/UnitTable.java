@@ -34,7 +34,7 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
      * @param id the prefix of its topics; never reused, so that a late deletion hits nothing in use
      * @param created how many generations it has had
      * @param generations oldest first
-     * @param delivered the topic of the messages that are kept for a replay
+     * @param delivered the topic of the messages that are kept for a replay, or of a queue's buffered outcomes
      */
     public record Unit(
             String id,

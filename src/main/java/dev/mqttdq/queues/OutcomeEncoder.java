@@ -1,0 +1,98 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.queues.dispatch.DeliveryLog;
+import dev.mqttdq.queues.dispatch.Dispatcher;
+import dev.mqttdq.store.Departure;
+import dev.mqttdq.store.Settlement;
+import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
+import dev.mqttdq.store.catalog.MessageClock;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Builds the record that an {@code outcome_queue} gets for a message. Confined to the queue's loop. */
+final class OutcomeEncoder {
+
+    private static final int PAYLOAD_BYTES = 256;
+
+    private final String queue;
+    private final Dispatcher dispatcher;
+    private final InstantSource clock;
+    private final CharsetDecoder utf8 = StandardCharsets.UTF_8.newDecoder();
+
+    OutcomeEncoder(String queue, Dispatcher dispatcher, InstantSource clock) {
+        this.queue = queue;
+        this.dispatcher = dispatcher;
+        this.clock = clock;
+    }
+
+    BridgeMessage encode(Departure departure) {
+        BridgeMessage message = departure.stored().message();
+        List<UserProperty> user = new ArrayList<>(message.properties().userProperties());
+        user.removeIf(property ->
+                property.key().equals(BridgeMessage.DELAY) || property.key().equals(BridgeMessage.PUBLISHER));
+        MessageProperties properties = new MessageProperties(
+                1, null, BridgeMessage.OUTCOME_TYPE, null, message.properties().correlationData(), user);
+        return new BridgeMessage(
+                message.topic(), json(departure), Qos.AT_LEAST_ONCE, false, clock.millis(), properties);
+    }
+
+    private byte[] json(Departure departure) {
+        StoredMessage stored = departure.stored();
+        DeliveryLog.Entry delivered = dispatcher.deliveryLog().take(stored.offset());
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(0);
+        try (JsonGenerator json = JsonMapper.shared().createGenerator(bytes)) {
+            json.writeStartObject();
+            json.writeStringProperty(
+                    "outcome",
+                    departure.settlement() instanceof Settlement.Dropped dropped
+                            ? dropped.reason().label()
+                            : "acknowledged");
+            json.writeStringProperty("queue", queue);
+            json.writeStringProperty("id", new StoredMessages.Place(0, stored.offset()).toString());
+            json.writeStringProperty("message_id", dispatcher.messageId(stored));
+            json.writeStringProperty("stored_at", wallTime(stored.message().arrivedAtMillis()));
+            json.writeStringProperty("settled_at", wallTime(departure.atMillis()));
+            json.writeNumberProperty("deliveries", delivered.deliveries());
+            if (delivered.clientId() != null) {
+                json.writeStringProperty("client_id", delivered.clientId());
+            }
+            writePayload(json, stored.message().payload());
+            json.writeEndObject();
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Text that is cut within a character stays text. */
+    private void writePayload(JsonGenerator json, byte[] payload) {
+        int length = Math.min(payload.length, PAYLOAD_BYTES);
+        CharBuffer text = CharBuffer.allocate(length);
+        if (utf8.reset()
+                .decode(ByteBuffer.wrap(payload, 0, length), text, length == payload.length)
+                .isError()) {
+            json.writeBinaryProperty("payload_base64", Arrays.copyOf(payload, length));
+        } else {
+            json.writeName("payload").writeString(text.array(), 0, text.position());
+        }
+        json.writeNumberProperty("payload_bytes", payload.length);
+    }
+
+    private String wallTime(long stamp) {
+        Instant time = clock instanceof MessageClock stamps ? stamps.toWallTime(stamp) : Instant.ofEpochMilli(stamp);
+        return time.toString();
+    }
+}

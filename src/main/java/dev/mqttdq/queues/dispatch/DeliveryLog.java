@@ -1,0 +1,46 @@
+package dev.mqttdq.queues.dispatch;
+
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers who got each message and how often, until its outcome is recorded. Confined to the queue's loop.
+ */
+public final class DeliveryLog {
+
+    /** Beyond this, the oldest entries are forgotten, and their outcomes name no client. */
+    private static final int MAX_ENTRIES = 200_000;
+
+    /** @param clientId the client that acknowledged it, or else the last that got it */
+    public record Entry(int deliveries, @Nullable String clientId) {}
+
+    private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
+    private boolean enabled;
+
+    void reconfigure(MessageQueueSettings settings) {
+        enabled = settings.outcomeQueue() != null;
+        if (!enabled) {
+            byOffset.clear();
+        }
+    }
+
+    void delivered(long offset, String clientId) {
+        if (enabled) {
+            byOffset.put(offset, new Entry(take(offset).deliveries + 1, clientId));
+            if (byOffset.size() > MAX_ENTRIES) {
+                byOffset.remove(byOffset.keySet().iterator().next());
+            }
+        }
+    }
+
+    void acknowledgedLate(long offset, String clientId) {
+        byOffset.computeIfPresent(offset, (same, entry) -> new Entry(entry.deliveries, clientId));
+    }
+
+    public Entry take(long offset) {
+        return Objects.requireNonNullElse(byOffset.remove(offset), new Entry(0, null));
+    }
+}
