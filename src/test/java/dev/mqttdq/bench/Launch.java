@@ -25,10 +25,14 @@ enum Launch {
     }
 
     static List<String> java(List<String> options) {
+        return java(PACKAGED, options);
+    }
+
+    static List<String> java(Path jar, List<String> options) {
         List<String> line = new ArrayList<>(
                 List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
         line.addAll(options);
-        line.addAll(List.of("-jar", PACKAGED.toString()));
+        line.addAll(List.of("-jar", jar.toString()));
         return line;
     }
 

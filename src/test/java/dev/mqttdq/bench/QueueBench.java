@@ -27,12 +27,14 @@ final class QueueBench {
             switch (mode) {
                 case "rates" -> new QueueRatesBench(directory, size.orElse(20_000)).besideRabbitMq();
                 case "groups" -> new QueueRatesBench(directory, size.orElse(50_000)).withGroups();
+                case "outcomes" -> new QueueRatesBench(directory, size.orElse(50_000)).withOutcomes();
+                case "release" -> new QueueRatesBench(directory, size.orElse(50_000)).besideLastRelease();
                 case "fleet" -> new DeviceQueuesBench(directory, size.orElse(100_000)).fleet();
                 case "create" -> new DeviceQueuesBench(directory, size.orElse(500)).create();
                 case "idle" -> new DeviceQueuesBench(directory, size.orElse(1_000)).idle();
                 default ->
                     throw new IllegalArgumentException(
-                            "Unknown mode '" + mode + "'; use rates, groups, fleet, create or idle");
+                            "Unknown mode '" + mode + "'; use rates, groups, outcomes, release, fleet, create or idle");
             }
         } finally {
             FileSystemUtils.deleteRecursively(directory);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.testkit.BrokerProcess;
 import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
@@ -106,19 +107,65 @@ final class QueueRatesBench {
                     service,
                     "1,000 groups | No groups",
                     List.of("Store", "Drain, ten workers"),
-                    () -> new double[] {publish(port, "grouped"), work(service, "grouped")},
-                    () -> new double[] {publish(port, "plain"), work(service, "plain")});
+                    () -> new double[] {publish(port, "grouped"), work(service, port, "grouped")},
+                    () -> new double[] {publish(port, "plain"), work(service, port, "plain")});
         }
     }
 
-    private double work(ServiceProcess service, String queue) throws Exception {
+    /** The outcomes form a history of 20 for each group, so that each one also pushes out another. */
+    void withOutcomes() throws Exception {
+        String queues = queue("plain", "group_levels = 2")
+                + queue("recorded", "group_levels = 2, outcome_queue = results")
+                + queue("results", "group_levels = 2, limits.max_group_message_count = 20");
+        try (ServiceProcess service = start(queues)) {
+            compare(
+                    service,
+                    "With outcomes | Without",
+                    List.of("Drain 1,000 groups"),
+                    () -> new double[] {fillAndDrain(service, port, "recorded")},
+                    () -> new double[] {fillAndDrain(service, port, "plain")});
+            assertThat(service.queues().counts("results").enqueued())
+                    .isEqualTo(service.queues().counts("recorded").enqueued());
+        }
+    }
+
+    void besideLastRelease() throws Exception {
+        String queues = queue("plain", "") + queue("grouped", "group_levels = 2");
+        int releasePort = Ports.free();
+        try (ServiceProcess service = start(queues);
+                ServiceProcess release = QueueBench.service(directory.resolve("release"), releasePort, queues)
+                        .program(Launch.java(Releases.jar(Releases.LATEST), List.of("-Xmx256m")))
+                        .start()
+                        .awaitReady()) {
+            for (int turn = 1; turn < WARM_UP_TURNS; turn++) {
+                drainBoth(release, releasePort);
+            }
+            compare(
+                    service,
+                    "This build | " + Releases.LATEST,
+                    List.of("Drain", "Drain 1,000 groups"),
+                    () -> drainBoth(service, port),
+                    () -> drainBoth(release, releasePort));
+        }
+    }
+
+    private double[] drainBoth(ServiceProcess service, int server) throws Exception {
+        return new double[] {fillAndDrain(service, server, "plain"), fillAndDrain(service, server, "grouped")};
+    }
+
+    private double fillAndDrain(ServiceProcess service, int server, String queue) throws Exception {
+        publish(server, queue);
+        return work(service, server, queue);
+    }
+
+    private double work(ServiceProcess service, int server, String queue) throws Exception {
         CountDownLatch remaining = new CountDownLatch(messages);
         List<BlockingClient> workers = new ArrayList<>();
         List<Future<?>> running = new ArrayList<>();
         try {
             long start = System.nanoTime();
             for (int i = 0; i < WORKERS; i++) {
-                BlockingClient worker = new BlockingClient(port, "worker-" + i, false).subscribe("$queue/" + queue);
+                BlockingClient worker = new BlockingClient(server, "worker-" + i, false).subscribe("$queue/" + queue);
                 workers.add(worker);
                 running.add(inBackground(() -> {
                     while (true) {

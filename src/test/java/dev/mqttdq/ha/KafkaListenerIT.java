@@ -2,6 +2,7 @@ package dev.mqttdq.ha;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.testkit.DeviceSituations;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;
@@ -75,6 +76,22 @@ class KafkaListenerIT {
                                     creator.queue(name).at("/stats/messages").asInt())
                             .isOne());
                 }
+            }
+            site.assertNoBugIsLogged();
+        }
+    }
+
+    @Test
+    void aDeviceGetsItsCommandsAtAnyInstance(@TempDir Path directory) {
+        try (Site site = new Site(KafkaCluster.shared(), "devices", directory, 2, "queues.listener.enabled = true")) {
+            site.startAll();
+            try (DeviceSituations pump =
+                    new DeviceSituations(site.any().process().queues(), "commands", "results", site.local.port())) {
+                site.awaitBalanced(2);
+                Site.Instance owner = site.ownerOfQueue("commands");
+                Site.Instance other = site.other(owner);
+                pump.run(other.listenerPort, other.listenerPort, owner.listenerPort, owner.listenerPort);
+                pump.subscribesOnlyOnce(other.process(), other.listenerPort);
             }
             site.assertNoBugIsLogged();
         }

@@ -231,15 +231,19 @@ class TutorialsIT {
     @Test
     @Tag("slow")
     @Tag("ci")
-    void messageGroups() throws Exception {
+    @RequiresPrograms({"cc", "mosquitto_passwd"})
+    void deviceCommands() throws Exception {
+        Programs.assumeInstalled(
+                Programs.succeeds("cc", "-E", "-include", "mosquitto.h", "-x", "c", "/dev/null"), "libmosquitto-dev");
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
             ports.put("1883", broker.port());
-            ManualPage page = withFreePorts("docs/queues/message-groups.md");
+            ManualPage page = withFreePorts("docs/queues/device-commands.md");
             List<String> steps = page.blocks("sh");
-            assertThat(steps).hasSize(6);
+            assertThat(steps).hasSize(4);
+            Files.writeString(directory.resolve("pump.c"), page.blocks("c").get(0));
             Files.writeString(
-                    directory.resolve("fleet.conf"), page.blocks("hocon").get(0));
+                    directory.resolve("devices.conf"), page.blocks("hocon").get(0));
             shell.startJobs(steps.get(0));
             awaitMetric("mqtt_dq_queue_local_connected", 2);
             await().until(() -> Ports.accepts(port("1884")));
@@ -247,9 +251,11 @@ class TutorialsIT {
             awaitMetric("mqtt_dq_queue_enqueued_total", 5);
 
             assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
-            assertThat(shell.run(steps.get(3))).containsPattern("(?m)^devices/pump-4 +1 .* 0$");
-            shell.run(steps.get(4));
-            assertThat(shell.run(steps.get(5))).contains("devices/pump-3/old/valve close", "Deleted queue pump-3");
+            assertThat(shell.run(steps.get(3))).isEqualTo(page.blocks("text").get(1));
+            assertThat(shell.run(withFreePorts("docs/queues/message-groups.md")
+                            .blocks("sh")
+                            .get(0)))
+                    .containsPattern("(?m)^devices/pump-4 +1 .* 0$");
         }
     }
 

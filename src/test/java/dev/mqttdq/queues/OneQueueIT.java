@@ -11,6 +11,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.PublishProperties;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.DeviceSituations;
 import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
@@ -147,6 +148,17 @@ class OneQueueIT {
                         .findValuesAsString("messages"))
                 .containsExactly("2", "1");
         nodes.get(1).queues().delete(queue);
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void aDeviceGetsItsCommandsAtAnyInstanceAndTheirOutcomesReachAnother() {
+        QueueNode other = nodes.get(0);
+        try (DeviceSituations pump = new DeviceSituations(
+                other.queues(), nameAt(nodes.get(2), "pumps"), nameAt(nodes.get(1), "results"), local.port())) {
+            pump.run(other.awaitListener(), other.awaitListener(), nodes.get(2).awaitListener());
+        }
     }
 
     private static List<String> names(QueueNode node) {
