@@ -31,6 +31,11 @@ final class BlockingClient implements AutoCloseable {
 
     /** @param persistent whether the session outlasts the connection */
     BlockingClient(int port, String clientId, boolean persistent) throws IOException {
+        this(port, clientId, persistent, "");
+    }
+
+    /** @param password of the user with the client ID as its name; empty for an anonymous client */
+    BlockingClient(int port, String clientId, boolean persistent, String password) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(TIMEOUT_MILLIS);
@@ -42,15 +47,21 @@ final class BlockingClient implements AutoCloseable {
                 return super.read(bytes, offset, length);
             }
         }));
-        header(0x10, 21 + clientId.length());
+        boolean logsIn = !password.isEmpty();
+        int flags = logsIn ? 0xC0 : 0;
+        header(0x10, 21 + clientId.length() + (logsIn ? 4 + clientId.length() + password.length() : 0));
         out.writeUTF("MQTT");
         // The version, Clean Start, no keep-alive, and eight bytes of properties.
-        out.write(new byte[] {5, (byte) (persistent ? 0 : 2), 0, 0, 8});
+        out.write(new byte[] {5, (byte) (persistent ? flags : flags | 2), 0, 0, 8});
         out.write(MqttProperties.RECEIVE_MAXIMUM);
         out.writeShort(PREFETCH);
         out.write(MqttProperties.SESSION_EXPIRY_INTERVAL);
         out.writeInt(persistent ? 3_600 : 0);
         out.writeUTF(clientId);
+        if (logsIn) {
+            out.writeUTF(clientId);
+            out.writeUTF(password);
+        }
         requireSuccess(next(MqttMessageType.CONNACK).get(1));
     }
 
@@ -98,6 +109,11 @@ final class BlockingClient implements AutoCloseable {
         header(0x40, 2);
         out.writeShort(publish.getShort(2 + publish.getShort(0)));
         return publish.getInt(publish.limit() - Integer.BYTES);
+    }
+
+    void ping() throws IOException {
+        header(0xC0, 0);
+        next(MqttMessageType.PINGRESP);
     }
 
     void flush() throws IOException {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
-/** Measures message queues on a 256 MB heap. Arguments: a mode and a size; see {@code bench/README.md}. */
+/** Measures message queues, by default on a 256 MB heap. Arguments: a mode and a size; see {@code bench/README.md}. */
 final class QueueBench {
 
     private QueueBench() {}
@@ -32,9 +32,12 @@ final class QueueBench {
                 case "fleet" -> new DeviceQueuesBench(directory, size.orElse(100_000)).fleet();
                 case "create" -> new DeviceQueuesBench(directory, size.orElse(500)).create();
                 case "idle" -> new DeviceQueuesBench(directory, size.orElse(1_000)).idle();
+                case "connected" -> new ConnectedFleetBench(directory, size.orElse(18_000)).connected();
+                case "commands" -> new ConnectedFleetBench(directory, size.orElse(18_000)).besideRabbitMq();
+                case "cluster" -> new ConnectedFleetBench(directory, size.orElse(13_500)).cluster();
+                case "users" -> new ConnectedFleetBench(directory, size.orElse(100_000)).passwordFile();
                 default ->
-                    throw new IllegalArgumentException(
-                            "Unknown mode '" + mode + "'; use rates, groups, outcomes, release, fleet, create or idle");
+                    throw new IllegalArgumentException("Unknown mode '" + mode + "'; bench/README.md lists the modes");
             }
         } finally {
             FileSystemUtils.deleteRecursively(directory);
