@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,21 +29,21 @@ public final class PasswordFile {
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final int maxUsers;
-    private final Map<String, byte[]> previous;
-    private final Map<String, byte[]> hashes = new HashMap<>();
+    private final Map<String, String> previous;
+    private final Map<String, String> hashes = new HashMap<>();
     private final Set<String> lockedOut = new HashSet<>();
     private final List<String> warnings = new ArrayList<>();
     private long lineNumber;
     private long badLines;
     private boolean tooLarge;
 
-    private PasswordFile(Map<String, byte[]> previous, int maxUsers) {
+    private PasswordFile(Map<String, String> previous, int maxUsers) {
         this.previous = previous;
         this.maxUsers = maxUsers;
     }
 
     /** @param previous earlier {@link #hashes}; unchanged ones are shared, and not validated again */
-    public static PasswordFile read(Path file, Map<String, byte[]> previous, int maxUsers) throws IOException {
+    public static PasswordFile read(Path file, Map<String, String> previous, int maxUsers) throws IOException {
         PasswordFile result = new PasswordFile(previous, maxUsers);
         try (InputStream in = RegularFile.open(file)) {
             result.readLines(in);
@@ -53,8 +52,8 @@ public final class PasswordFile {
         return result;
     }
 
-    /** The hash of each user in the notation of {@code listener.users}, as ASCII. The caller may keep and change it. */
-    public Map<String, byte[]> hashes() {
+    /** The hash of each user in the notation of {@code listener.users}. The caller may keep and change it. */
+    public Map<String, String> hashes() {
         return hashes;
     }
 
@@ -114,20 +113,19 @@ public final class PasswordFile {
     }
 
     private void addUser(String name, String written) {
-        String text = written.startsWith("$2") ? BCRYPT + written : written;
-        byte[] hash = text.getBytes(StandardCharsets.US_ASCII);
-        byte[] known = previous.get(name);
-        if (known != null && Arrays.equals(known, hash)) {
+        String hash = written.startsWith("$2") ? BCRYPT + written : written;
+        String known = previous.get(name);
+        if (known != null && known.equals(hash)) {
             hash = known;
-        } else if (!HASH.matcher(text).matches()) {
+        } else if (!HASH.matcher(hash).matches()) {
             lockOut(
                     name,
                     "has no supported hash",
                     "set the password with mosquitto_passwd -H sha512-pbkdf2, or htpasswd -B");
             return;
         }
-        byte[] earlier = hashes.put(name, hash);
-        if (earlier != null && !Arrays.equals(earlier, hash)) {
+        String earlier = hashes.put(name, hash);
+        if (earlier != null && !earlier.equals(hash)) {
             // Either one may be the password that the operator meant to revoke.
             lockOut(name, "repeats a name with another hash", "keep one of its lines");
         }

@@ -47,7 +47,7 @@ final class ClientSubscriptions {
     private final long maxReasonBytes;
     private final DeliveryWindow window;
     private final ListenerContext context;
-    private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>();
+    private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>(2);
     private CompletableFuture<?> decided = CompletableFuture.completedFuture(null);
 
     ClientSubscriptions(Session session, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
@@ -215,7 +215,7 @@ final class ClientSubscriptions {
 
     /** All subscriptions, for {@link #restore}. */
     Map<String, Options> kept() {
-        Map<String, Options> all = new LinkedHashMap<>();
+        Map<String, Options> all = new LinkedHashMap<>(2);
         subscriptions.forEach((topic, subscription) -> all.put(topic, subscription.options()));
         return all;
     }

@@ -62,7 +62,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             Consumer<Boolean> onResponse) {}
 
     /** The messages in flight by packet ID; guarded by this. */
-    private final Map<Integer, InFlight> inflight = new LinkedHashMap<>();
+    private final Map<Integer, InFlight> inflight = new LinkedHashMap<>(2);
 
     /** The packet IDs that the session's last connection left unacknowledged, by message ID; guarded by this. */
     private final Map<String, Integer> resumable;

@@ -40,7 +40,7 @@ final class PacketIds {
      * The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client
      * has left it.
      */
-    private final BitSet taken = new BitSet(0);
+    private BitSet taken = new BitSet(0);
 
     private int position;
 
@@ -112,6 +112,10 @@ final class PacketIds {
 
     synchronized void acknowledged(int id) {
         taken.clear(positionOf(id));
+        if (taken.isEmpty()) {
+            // A BitSet never shrinks, and would keep up to 512 bytes for each idle device.
+            taken = new BitSet(0);
+        }
     }
 
     private boolean widen() {

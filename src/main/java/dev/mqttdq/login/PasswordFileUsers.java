@@ -5,7 +5,6 @@ import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -39,7 +38,7 @@ public final class PasswordFileUsers {
     private final Path file;
     private final LongSupplier nanoTime;
 
-    private volatile Map<String, byte[]> hashes = Map.of();
+    private volatile Map<String, String> hashes = Map.of();
     private volatile List<String> warnings = List.of();
 
     /** The users who still have their hash although the file lacks them. */
@@ -59,8 +58,8 @@ public final class PasswordFileUsers {
 
     /** Null if the user does not exist. */
     public @Nullable Secret hash(String username) {
-        byte[] hash = hashes.get(username);
-        return hash == null ? null : new Secret(new String(hash, StandardCharsets.US_ASCII));
+        String hash = hashes.get(username);
+        return hash == null ? null : new Secret(hash);
     }
 
     public boolean isEmpty() {
@@ -129,7 +128,7 @@ public final class PasswordFileUsers {
                 && time.toMillis() % 1_000 == 0;
     }
 
-    private void replace(Map<String, byte[]> next, long now) {
+    private void replace(Map<String, String> next, long now) {
         Map<String, Long> missing = new HashMap<>();
         hashes.forEach((name, hash) -> {
             if (next.putIfAbsent(name, hash) == null) {
@@ -148,7 +147,7 @@ public final class PasswordFileUsers {
         if (due.isEmpty()) {
             return false;
         }
-        Map<String, byte[]> next = new HashMap<>(hashes);
+        Map<String, String> next = new HashMap<>(hashes);
         due.forEach(next::remove);
         due.forEach(missingSinceNanos::remove);
         hashes = next;

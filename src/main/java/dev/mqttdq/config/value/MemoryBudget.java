@@ -65,7 +65,7 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes / 4 / 112;
     }
 
-    /** How many users a password file may have. Each takes up to 320 bytes, and twice that while all are replaced. */
+    /** How many users a password file may have. Each takes about 330 bytes, and twice that while all are replaced. */
     public int passwordFileUsers() {
         return (int) (heapBytes / 2_048);
     }
