@@ -60,7 +60,7 @@ final class JsonValue {
         Matcher step = STEP.matcher(path);
         for (int at = 0; at < path.length(); at = step.end()) {
             if (!step.region(at, path.length()).lookingAt()) {
-                throw misstep(path, at, column);
+                throw invalidPath(path, at, column);
             }
             String name = step.group(1) == null ? step.group(2) : step.group(1);
             steps.add(name == null ? step.group(4) : name);
@@ -68,7 +68,7 @@ final class JsonValue {
         return steps;
     }
 
-    private static KeyExpressionException misstep(String path, int at, int column) {
+    private static KeyExpressionException invalidPath(String path, int at, int column) {
         if (path.charAt(at) == '[') {
             return new KeyExpressionException(column + at, "expected an array index in the path, such as [0]");
         }

@@ -28,7 +28,6 @@ import java.util.function.IntSupplier;
  * so a slow client delays nobody. The newest connection goes first, because the oldest is the most likely to time out
  * halfway and waste the work. Confined to the listener's thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class Admission {
 
     private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);

@@ -48,7 +48,6 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Memory per client is bounded: messages by its window, and unread responses by {@link Limits#unreadAnswers}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> implements AckTimer.Connection {
 
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);

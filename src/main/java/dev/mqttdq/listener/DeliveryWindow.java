@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Queues send on their own loops. Acknowledgements arrive on the connection's event loop, and subscriptions are
  * called only there. The messages of one queue arrive in order.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class DeliveryWindow implements ReadAhead.Deliveries {
 
     /** The number of available packet identifiers (MQTT 5.0 section 2.2.1). */

@@ -110,7 +110,6 @@ record ListenerContext(
      * connection and discard that packet. The handler must ignore whatever the client still sends. The connection is
      * closed when the client closes it, or after {@link Limits#closeTimeout}.
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
     void end(Channel channel, Object last) {
         Future<?> end = channel.eventLoop()
                 .schedule(() -> channel.close(), limits.closeTimeout().toMillis(), TimeUnit.MILLISECONDS);

@@ -136,7 +136,6 @@ final class ListenerSocket {
         return bound.channel();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
     static void accept(Channel channel, @Nullable TlsEngines tls, boolean webSocket, ListenerContext context) {
         if (channel.remoteAddress() == null || !channel.isOpen()) {
             // The client disconnected before the channel was initialized.

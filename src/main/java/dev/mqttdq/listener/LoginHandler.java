@@ -44,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  * {@link ClientHandler}. A client may keep sending without waiting for CONNACK (MQTT 5.0 section 3.1.4). The framer
  * holds those packets back.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is handled there.
 final class LoginHandler extends ChannelInboundHandlerAdapter {
 
     /** A larger CONNECT does not wait for a permit, and so stays within the lower limit of active logins. */

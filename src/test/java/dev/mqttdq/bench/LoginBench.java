@@ -49,7 +49,6 @@ import org.springframework.util.FileSystemUtils;
  * <p>Arguments: devices (2000), {@code tls} or {@code plain}, a device's connect timeout in seconds (30), and
  * optionally {@code shared}: all devices then use one account, and the launcher runs as on a small machine.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the channel, which causes a retry.
 public final class LoginBench {
 
     private static final String PASSWORD = "secret";

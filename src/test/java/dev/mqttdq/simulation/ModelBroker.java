@@ -30,7 +30,6 @@ final class ModelBroker implements Link.Server {
     private static final int SESSION_TAKEN_OVER = 0x8e;
 
     /** @param tracked its entry in the {@link Ledger}; null for a scripted message, or one from a client */
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
     record Publication(
             String topic,
             byte[] payload,

@@ -37,7 +37,6 @@ public final class EmulatedLink implements AutoCloseable {
     private final long bufferNanos;
 
     /** Empty at the end of the stream. */
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Chunk(byte[] bytes, long dueNanos) {}
 
     private final class Wire {

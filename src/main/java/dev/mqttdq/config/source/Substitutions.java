@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  */
 final class Substitutions {
 
-    private static final int MOST = 2_000;
+    private static final int MAX_SUBSTITUTIONS = 2_000;
 
     /** Maximum self-references, as with {@code +=}: for each one, the library traverses all the others. */
     private static final int MAX_LOOK_BACK = 100;
@@ -89,11 +89,12 @@ final class Substitutions {
                 || all.values.stream()
                                 .mapToLong(value -> value.references.size())
                                 .sum()
-                        > MOST
+                        > MAX_SUBSTITUTIONS
                 || all.values.stream().filter(Value::looksBack).count() > MAX_LOOK_BACK) {
-            throw new ConfigSyntaxException("must not have more than " + MOST + " substitutions, more than "
-                    + MAX_LOOK_BACK + " self-references such as +=, or more than " + MAX_VALUES
-                    + " values when using substitutions");
+            throw new ConfigSyntaxException(
+                    "must not have more than " + MAX_SUBSTITUTIONS + " substitutions, more than "
+                            + MAX_LOOK_BACK + " self-references such as +=, or more than " + MAX_VALUES
+                            + " values when using substitutions");
         }
         checkLength(all.values.stream().mapToLong(all::length).sum());
     }

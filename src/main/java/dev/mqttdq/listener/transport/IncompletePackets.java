@@ -25,7 +25,6 @@ public final class IncompletePackets {
     }
 
     /** Sets the size of a connection's buffer. It keeps its place in the order until {@link #remove}. */
-    @SuppressWarnings("FutureReturnValueIgnored") // The connection's handler sees the close.
     void put(Channel channel, int size) {
         Integer before = buffers.put(channel, size);
         bytes += before == null ? size : size - before;

@@ -38,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  * CONNACK, and <em>ready</em> once the session is checked and the listener is notified. It can be <em>closed</em> in
  * any state, and never reconnects.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // Adding a listener to a Netty future returns that future.
 public final class BrokerConnection implements PublishingConnection, SubscribingConnection {
 
     private static final int SEND_NO_RETAINED = 2;

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  *   <li>It runs the {@link MarkerCheck}, if the session has a marker. Then the attempt has <em>succeeded</em>.
  * </ol>
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failure closes the connection, which is reported.
 final class ConnectAttempt {
 
     private static final Pattern RESERVED_BY_NATS = Pattern.compile("[.*>\\s]");

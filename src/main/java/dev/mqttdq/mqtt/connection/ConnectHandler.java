@@ -26,7 +26,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles CONNECT, CONNACK and DISCONNECT. Later handlers see only valid packets of an accepted connection. */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class ConnectHandler extends ChannelInboundHandlerAdapter {
 
     static final long DISCONNECT_TIMEOUT_SECONDS = 2;

@@ -19,7 +19,6 @@ import java.util.function.IntConsumer;
  * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted or the
  * {@link ReadPacer} asks for a pause. Belongs to the connection's I/O thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class InboundHandler extends SimpleChannelInboundHandler<Object> {
 
     private final Channel channel;

@@ -54,7 +54,6 @@ final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored")
     private static void repeat(Channel channel, Duration interval, Runnable task) {
         Future<?> timer = channel.eventLoop()
                 .scheduleWithFixedDelay(task, interval.toNanos(), interval.toNanos(), TimeUnit.NANOSECONDS);

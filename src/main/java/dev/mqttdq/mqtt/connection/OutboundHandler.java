@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * there is no such packet, a ping provides one, as the {@link ConfirmationSchedule} decides. Belongs to the
  * connection's I/O thread.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private static final int PACKET_IDS = 65_535;

@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * meanwhile, and the users of a shared connection notice nothing. Belongs to the connection's I/O thread, and ends with
  * its channel.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A failed write closes the channel, which is reported.
 final class TokenRenewal extends ChannelInboundHandlerAdapter {
 
     private static final Logger log = LoggerFactory.getLogger(TokenRenewal.class);

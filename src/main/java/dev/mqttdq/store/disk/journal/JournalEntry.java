@@ -14,7 +14,6 @@ import java.util.Arrays;
  * checkpoint  partition (4) │ 2 │ an offset that the partition had reached (8) │ some of its {@link SettledOffsets}
  * </pre>
  */
-@SuppressWarnings("ArrayRecordComponent") // Never changed or compared.
 public record JournalEntry(byte[] bytes) {
 
     private static final byte BATCH = 1;
