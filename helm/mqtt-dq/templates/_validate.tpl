@@ -1,15 +1,17 @@
 {{/* Fails the rendering, before Helm changes any object. */}}
 {{- define "mqtt-dq.validate" -}}
-{{- /* Kinds are listed only if Helm is connected to a cluster. Offline rendering must not look anything up. */}}
+{{- /* Offline rendering lists no kinds, and must not look anything up. Argo CD lists them, but its lookups find nothing. */}}
 {{- $connected := .Capabilities.APIVersions.Has "apps/v1/StatefulSet" }}
 {{- $login := include "mqtt-dq.loginSecret" . }}
 {{- $kafka := include "mqtt-dq.kafka" . }}
 {{- if and (or $kafka (gt (int .Values.replicaCount) 1)) (not (or .Values.secrets.generateLogin .Values.secrets.login)) }}
 {{- $subject := ternary "More than one replica" "The Kafka engine" (empty $kafka) }}
-{{- if not $connected }}
-{{- fail (printf "%s requires shared credentials. Set secrets.login to the name of their Secret, such as %s: without a cluster connection, as in Argo CD, the chart cannot look it up." $subject $login) }}
-{{- else if not (lookup "v1" "Secret" .Release.Namespace $login) }}
-{{- fail (printf "%s requires shared credentials. Create the Secret %s, or name another one in secrets.login." $subject $login) }}
+{{- $found := false }}
+{{- if $connected }}
+{{- $found = lookup "v1" "Secret" .Release.Namespace $login }}
+{{- end }}
+{{- if not $found }}
+{{- fail (printf "%s requires shared credentials. Set secrets.login to the name of their Secret, such as %s, and create that Secret if it is missing. Tools that only render the chart, such as Argo CD, cannot look it up." $subject $login) }}
 {{- end }}
 {{- end }}
 {{- with .Values.queues.listener }}
