@@ -96,6 +96,10 @@ final class ConnectionConverter {
         copyText("remote_username", "username");
         copyText("remote_password", "password");
         convertTls();
+        // The option has one constant delay, or the first and the longest of a back-off.
+        use("restart_timeout")
+                .map(option -> option.number(Math.min(1, option.words().size() - 1)))
+                .ifPresent(seconds -> remote.put("max_reconnect_delay_s", Math.max(1, seconds)));
         rules.stream()
                 .filter(rule -> !rule.outgoing())
                 .mapToInt(TopicRule::qos)
@@ -427,7 +431,7 @@ final class ConnectionConverter {
             case "notifications", "notifications_local_only", "notification_topic" ->
                 "notify.state_topic with notify.state_remote publishes a retained 1 or 0 for one remote, outside $SYS";
             case "start_type", "idle_timeout", "threshold" -> "bridges are always connected";
-            case "restart_timeout" -> "reconnects use a backoff of 1 to 60 s";
+
             case "try_private", "bridge_attempt_unsubscribe", "bridge_reload_type" -> "not needed";
             case "bridge_psk", "bridge_identity" -> "WARNING: TLS-PSK is not supported; the remote needs a certificate";
             case "bridge_tls_version" -> "the highest common TLS version is used";

@@ -116,6 +116,10 @@ final class MosquittoConfig {
     }
 
     private void addOption(Directive option) {
+        if (connections.isEmpty() && isAclRule(option)) {
+            throw option.invalid(
+                    "this looks like an ACL file, and only the bridges of mosquitto.conf are imported; write its rules as listener.rules, see docs/queues/access-control.md");
+        }
         if (!BRIDGE_OPTION.matcher(option.key()).matches()) {
             global.options().add(option);
             (listeners.isEmpty()
@@ -129,6 +133,20 @@ final class MosquittoConfig {
         } else {
             connections.get(connections.size() - 1).options().add(option);
         }
+    }
+
+    /**
+     * A bridge's {@code topic} line has a direction after its pattern. That of an ACL file has no more than an access
+     * type before it.
+     */
+    private boolean isAclRule(Directive option) {
+        if (!option.key().equals("topic")) {
+            return option.key().equals("pattern");
+        }
+        boolean followsOnlyUsers =
+                global.options().stream().allMatch(earlier -> earlier.key().equals("user"));
+        return option.value().matches("(read|write|readwrite|deny)\\s.*")
+                || (followsOnlyUsers && option.words().size() == 1);
     }
 
     private void include(Path file, Directive directive) throws IOException {

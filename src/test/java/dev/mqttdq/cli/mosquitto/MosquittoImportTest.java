@@ -333,6 +333,8 @@ class MosquittoImportTest {
             topic "a/#" out                             | WARNING: the quotes were removed
             topic a\tout                                | WARNING: the tab was read as a space
             topic a out;keepalive_interval 10m          | WARNING: mosquitto and the import read only the leading digits
+            topic a out;restart_timeout 25              | max_reconnect_delay_s = 25
+            topic a out;restart_timeout 5 40            | max_reconnect_delay_s = 40
             topic a out;keepalive_interval 0            | keepalive_s = 5
             topic a out;remote_password "x"             | remote_password: WARNING: quotes and comments
             topic a out;remote_username u # site        | WARNING: quotes and comments
@@ -348,5 +350,11 @@ class MosquittoImportTest {
     @Test
     void omitsTheQos0CommentIfMosquittoQueuesThemToo() throws IOException {
         assertThat(convert(BRIDGE + "topic a out;queue_qos0_messages true")).doesNotContain("store_qos0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic read $SYS/#", "user pump;topic devices/pump/#", "pattern write devices/%u/#"})
+    void recognizesAnAclFile(String lines) {
+        assertThatThrownBy(() -> convert(lines)).hasMessageContainingAll("an ACL file", "listener.rules");
     }
 }
