@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Ports;
 import java.nio.file.Path;
@@ -18,8 +19,9 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Starts two brokers, the service with a bridge between them, and three devices that publish. Enter takes the remote
- * away and brings it back. The queue lies in {@code target/demo}: what is in it when the demo ends is sent by the next.
+ * Starts two brokers, the service with a bridge between them, three devices that publish, and one that consumes
+ * commands. Enter starts and ends an outage of the remote. The data is stored in {@code target/demo}, so the next run
+ * sends what this one leaves.
  */
 public final class Demo {
 
@@ -35,13 +37,14 @@ public final class Demo {
             return;
         }
         int restPort = preferred(8080);
+        int listenerPort = preferred(1885);
         EmbeddedBroker local = EmbeddedBroker.started(preferred(1883));
         RemoteSite remote = new RemoteSite(preferred(1884), DIRECTORY.resolve("remote-down"));
         remote.printArrivals("up/#");
 
         // As arguments, because application.yaml overrides default properties.
         String[] arguments = Stream.concat(
-                        settings(local, remote, restPort).entrySet().stream()
+                        settings(local, remote, restPort, listenerPort).entrySet().stream()
                                 .filter(setting -> Stream.of(args)
                                         .noneMatch(argument -> argument.startsWith("--" + setting.getKey() + "=")))
                                 .map(setting -> "--" + setting),
@@ -61,6 +64,14 @@ public final class Demo {
         await("the bridge's subscription")
                 .forever()
                 .until(() -> bridges.bridges().stream().anyMatch(BridgeSnapshot::localConnected));
+
+        MessageQueues queues = context.getBean(MessageQueues.class);
+        await("the queue's subscription")
+                .forever()
+                .until(() ->
+                        queues.find("commands").orElseThrow().stats().localConnected() && Ports.accepts(listenerPort));
+        Executors.newSingleThreadScheduledExecutor(Demo::daemon)
+                .scheduleWithFixedDelay(new SleepingPump(local, listenerPort)::sendCommand, 2, 10, TimeUnit.SECONDS);
 
         ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(Demo::daemon);
         Devices devices = new Devices(local);
@@ -83,12 +94,23 @@ public final class Demo {
         System.setProperty("logging.config", "classpath:" + LOGGING);
     }
 
-    private static Map<String, Object> settings(EmbeddedBroker local, RemoteSite remote, int restPort) {
+    private static Map<String, Object> settings(
+            EmbeddedBroker local, RemoteSite remote, int restPort, int listenerPort) {
         return Map.ofEntries(
                 Map.entry("server.port", restPort),
                 Map.entry("server.address", "127.0.0.1"),
                 Map.entry("management.server.address", "127.0.0.1"),
-                Map.entry("mqtt-dq.queues.listener.enabled", false),
+                Map.entry("mqtt-dq.queues.listener.address", "127.0.0.1"),
+                Map.entry("mqtt-dq.queues.listener.port", listenerPort),
+                Map.entry("mqtt-dq.queues.listener.allow_anonymous", true),
+                Map.entry("mqtt-dq.queues.listener.rules[0].allow", true),
+                Map.entry("mqtt-dq.queues.listener.rules[0].topics[0]", "$queue/commands/#"),
+                Map.entry("mqtt-dq.queues.declare.commands.topic_filter", "commands/+/#"),
+                Map.entry("mqtt-dq.queues.declare.commands.consumers", "devices"),
+                Map.entry("mqtt-dq.queues.declare.commands.outcome_queue", "results"),
+                Map.entry("mqtt-dq.queues.declare.results.topic_filter", "unused/results"),
+                Map.entry("mqtt-dq.queues.declare.results.group_levels", 2),
+                Map.entry("mqtt-dq.queues.declare.results.limits.max_group_message_count", 20),
                 Map.entry("management.server.port", preferred(8081)),
                 Map.entry("spring.security.user.name", "demo"),
                 Map.entry("spring.security.user.password", "demo"),
@@ -111,6 +133,7 @@ public final class Demo {
                 ------------------------------------------------------------------------------------------
                  Three devices publish to devices/<name>/temperature at the local broker  %s.
                  The bridge "demo" forwards them as up/devices/<name>/temperature to the remote %s.
+                 The queue "commands" keeps the commands of pump-3, which wakes every 30 seconds.
 
                  Web UI    http://localhost:%d/ (user demo, password demo)
                  Status    curl -u demo:demo http://localhost:%d/api/v5/plugin_api/emqx_bridge_mqtt_dq/stats

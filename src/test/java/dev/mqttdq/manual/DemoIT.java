@@ -37,7 +37,7 @@ class DemoIT {
                     .untilAsserted(() -> assertThat(output)
                             .content()
                             .containsPattern("(?s)(\"reading\":1,.*){3}")
-                            .contains("\"reading\":5,"));
+                            .contains("\"reading\":5,", "pump-3 woke up and ran: rpm 1000"));
 
             assertThat(output).content().doesNotContain("WARN", "ERROR", "defaults = v2");
         } finally {
