@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.api.metrics.CertificateMetrics;
 import dev.mqttdq.api.metrics.FleetMetrics;
 import dev.mqttdq.api.metrics.Series;
+import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.UserShell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -159,5 +163,19 @@ class MonitoringFilesIT {
             found.add(matcher.group(matcher.groupCount()));
         }
         return found;
+    }
+
+    @Test
+    @RequiresPrograms({"bash", "promtool"})
+    void prometheusLoadsTheManualsScrapeConfiguration(@TempDir Path directory) throws Exception {
+        ManualPage page = ManualPage.read(Path.of("docs/operations/monitoring.md"));
+        Files.writeString(
+                directory.resolve("prometheus.yml"), page.blocks("yaml").get(0));
+        Files.copy(FOLDER.resolve("alerts.yaml"), directory.resolve("alerts.yaml"));
+        try (UserShell shell = new UserShell(directory, Map.of())) {
+            assertThat(shell.run(page.blocks("sh").get(0)))
+                    .contains("1 rule files found")
+                    .containsPattern("\\d\\d rules found");
+        }
     }
 }
