@@ -890,3 +890,16 @@ tests:
       - eval_time: 725m
         expr: count by (queue) (ALERTS{alertname="MqttDqQueueNotConsumed", alertstate="firing"})
         exp_samples: [{labels: '{queue="jobs"}', value: 1}]
+
+  - name: failing devices and missing outcomes alert if they last
+    interval: 1m
+    input_series:
+      - {series: 'mqtt_dq_queue_group_problem{instance="a", queue="lasting"}', values: 1x10}
+      - {series: 'mqtt_dq_queue_group_problem{instance="a", queue="brief"}', values: 0x7 1x2}
+      - {series: 'mqtt_dq_queue_outcome_problem{instance="a", queue="lasting"}', values: 1x10}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: count by (alertname, queue) (ALERTS{queue!="", alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MqttDqQueueDeviceProblem", queue="lasting"}', value: 1}
+          - {labels: '{alertname="MqttDqQueueOutcomes", queue="lasting"}', value: 1}

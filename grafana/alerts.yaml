@@ -298,6 +298,26 @@ groups:
           description: Read the queue's problem. Fix the consumer, or set ack_timeout and max_deliveries.
           runbook: docs/operations/alerts.md#mqttdqqueuemessagestuck
 
+      - alert: MqttDqQueueDeviceProblem
+        expr: mqtt_dq_queue_group_problem == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A device of message queue {{ $labels.queue }} keeps failing, or two clients contest its group
+          description: Read the queue's findings, which name the device and the remedy.
+          runbook: docs/operations/alerts.md#mqttdqqueuedeviceproblem
+
+      - alert: MqttDqQueueOutcomes
+        expr: mqtt_dq_queue_outcome_problem == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Outcomes of message queue {{ $labels.queue }} are skipped or delayed
+          description: Check the disk, and that the outcome_queue exists and has room. Delivery continues.
+          runbook: docs/operations/alerts.md#mqttdqqueueoutcomes
+
       - alert: MqttDqQueueDeadLetters
         expr: max by (instance, queue) (mqtt_dq_queue_dead_letters) > 0
         for: 15m

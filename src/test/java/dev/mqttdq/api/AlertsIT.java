@@ -128,7 +128,7 @@ class AlertsIT {
             story.lasts(1, now -> now.at(LISTENER) == 0);
             try (Publisher publisher = Publisher.to(local);
                     WireClient consumer = WireClient.mqtt5(listener, "consumer")) {
-                consumer.subscribe("$queue/misunderstood/something/#");
+                consumer.subscribe("$queue/misunderstood/other/some/#");
                 for (int stage = 1; stage <= 8; stage++) {
                     publisher.payloadBytes(MEGABYTE / 10).publishEach(20, 1, "full/a");
                     publisher.payloadBytes(10).publishEach(1, 1, "given-up/a");

@@ -12,6 +12,7 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import io.micrometer.core.instrument.Tags;
@@ -305,6 +306,15 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "1 while the queue is connected to its source",
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
+                    "mqtt_dq_queue_group_problem",
+                    "1 while a device keeps failing a command, or two clients contest a group",
+                    queue -> flag(has(queue, QueueFinding.Kind.GROUP_FAILING)
+                            || has(queue, QueueFinding.Kind.GROUP_CONTESTED))),
+            QUEUE.series(
+                    "mqtt_dq_queue_outcome_problem",
+                    "1 while outcome records are skipped, or cannot reach the outcome_queue",
+                    queue -> flag(has(queue, QueueFinding.Kind.OUTCOMES))),
+            QUEUE.series(
                     "mqtt_dq_queue_degraded",
                     "1 while the status lists a problem of the queue: a critical finding or a warning",
                     queue -> flag(queue.problem() != null)),
@@ -361,6 +371,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
         return time == null
                 ? Double.NaN
                 : Math.max(0, Duration.between(Instant.now(), time).toSeconds());
+    }
+
+    private static boolean has(QueueStats queue, QueueFinding.Kind kind) {
+        return queue.findings().stream().anyMatch(finding -> finding.has(kind));
     }
 
     private static double flag(boolean set) {
