@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -24,8 +23,18 @@ final class OutcomeRecords {
     static List<Outcome> of(String queue, List<MessageView> records, boolean redacted) {
         Map<String, Outcome> byMessage = new LinkedHashMap<>();
         for (MessageView record : records) {
-            parse(queue, record, redacted)
-                    .ifPresent(outcome -> byMessage.merge(outcome.id(), outcome, OutcomeRecords::valid));
+            try {
+                JsonNode json = JsonMapper.shared().readTree(record.payload());
+                if (json.path("queue").asString("").equals(queue)) {
+                    // The shorter id repeats after the queue has moved or was created again.
+                    byMessage.merge(
+                            json.required("message_id").asString(),
+                            outcome(record.topic(), json, redacted),
+                            OutcomeRecords::valid);
+                }
+            } catch (JacksonException | DateTimeParseException notARecord) {
+                // The queue also stores whatever is published to its own filter.
+            }
         }
         List<Outcome> outcomes = new ArrayList<>(byMessage.values());
         outcomes.sort(Comparator.comparing(Outcome::settledAt));
@@ -38,24 +47,15 @@ final class OutcomeRecords {
         return earlier.outcome().equals("acknowledged") ? earlier : later;
     }
 
-    private static Optional<Outcome> parse(String queue, MessageView record, boolean redacted) {
-        try {
-            JsonNode json = JsonMapper.shared().readTree(record.payload());
-            if (!json.path("queue").asString("").equals(queue)) {
-                return Optional.empty();
-            }
-            return Optional.of(new Outcome(
-                    json.required("outcome").asString(),
-                    json.required("id").asString(),
-                    record.topic(),
-                    Instant.parse(json.required("stored_at").asString()),
-                    Instant.parse(json.required("settled_at").asString()),
-                    json.path("deliveries").asInt(0),
-                    json.path("client_id").stringValue(null),
-                    redacted ? null : json.path("payload").stringValue(null)));
-        } catch (JacksonException | DateTimeParseException notARecord) {
-            // The queue also stores whatever is published to its own filter.
-            return Optional.empty();
-        }
+    private static Outcome outcome(String topic, JsonNode json, boolean redacted) {
+        return new Outcome(
+                json.required("outcome").asString(),
+                json.required("id").asString(),
+                topic,
+                Instant.parse(json.required("stored_at").asString()),
+                Instant.parse(json.required("settled_at").asString()),
+                json.path("deliveries").asInt(0),
+                json.path("client_id").stringValue(null),
+                redacted ? null : json.path("payload").stringValue(null));
     }
 }
