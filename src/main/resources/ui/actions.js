@@ -19,7 +19,8 @@ export function deletionResult({deleted, inflight, skipped}) {
 /**
  * A button that asks before it acts.
  *
- * @param {{label: string, title: string, action: string, danger?: boolean, onConfirm: () => void, children: unknown}} props
+ * @param {{label: string, title: string, action: string, dismiss?: string, danger?: boolean, onConfirm: () => void,
+ *     children: unknown}} props
  */
 export function ConfirmButton({label, children, ...dialog}) {
   const [open, setOpen] = useState(false);

@@ -68,7 +68,7 @@ function Row({state, tone, subject, payload, facts, children}) {
   return html`
     <li>
       <div>
-        <span class=${`pill ${tone}`}>${state}</span> <code>${subject}</code> <samp>${payload}</samp>
+        <span class=${`pill ${tone}`}>${state}</span> <code>${subject}</code> ${payload && html`<samp>${payload}</samp>`}
         <small>${facts.filter(Boolean).join(' · ')}</small>
       </div>
       ${children}
@@ -100,7 +100,7 @@ function Connection({view, act}) {
 /** @param {PartProps} props */
 function Backlog({view, place, act}) {
   const cancel = (/** @type {string} */ label, /** @type {string} */ what, /** @type {object} */ selection) => html`
-    <${ConfirmButton} label=${label} title=${`Cancel ${what}?`} action="Delete permanently" danger
+    <${ConfirmButton} label=${label} title=${`Cancel ${what}?`} action="Delete permanently" dismiss="Keep" danger
                       onConfirm=${() => act(() => api.deleteMessages(place, {...selection, inflight: true}), deletionResult)}>
       <p>This cannot be undone. If a message has been sent, the device may already have it, and still act on it.</p>
     <//>`;
@@ -147,7 +147,7 @@ function Outcomes({view}) {
     return html`<${Part} title="Outcomes" rows=${[]} empty="Outcomes are not recorded. Set the queue's outcome_queue to keep them." />`;
   }
   const rows = view.outcomes.map(one => html`
-    <${Row} key=${one.id} state=${words(one.outcome)} tone=${one.outcome === 'acknowledged' ? 'ok' : 'error'}
+    <${Row} key=${`${one.id} ${one.stored_at}`} state=${words(one.outcome)} tone=${one.outcome === 'acknowledged' ? 'ok' : 'error'}
             subject=${one.topic} payload=${one.payload}
             facts=${[`stored ${moment(one.stored_at, true)}`, `settled ${moment(one.settled_at, true)}`,
               one.deliveries > 0 && some(one.deliveries, 'attempt'), one.clientid && `client ${one.clientid}`]} />`);

@@ -69,7 +69,7 @@ export function Fill({part, all, label}) {
 }
 
 /** Asks before it acts. Enter and Escape do what one expects. */
-export function Confirm({open, title, children, action, danger, onConfirm, onClose}) {
+export function Confirm({open, title, children, action, danger, dismiss = 'Cancel', onConfirm, onClose}) {
   const dialog = useRef(null);
   useLayoutEffect(() => {
     if (open && !dialog.current.open) {
@@ -84,7 +84,7 @@ export function Confirm({open, title, children, action, danger, onConfirm, onClo
         <h2>${title}</h2>
         <div class="prose">${children}</div>
         <div class="actions">
-          <button type="button" class="plain" onClick=${onClose}>Cancel</button>
+          <button type="button" class="plain" onClick=${onClose}>${dismiss}</button>
           <button class=${danger ? 'danger' : 'primary'}>${action}</button>
         </div>
       </form>

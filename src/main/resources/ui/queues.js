@@ -134,7 +134,7 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
         </div>
         <p class="route">
           <code>${queue.topic_filter}</code> <span class="arrow" aria-label="is consumed as">→</span>
-          <code>$queue/${name}</code>
+          <code>$queue/${name}${queue.consumers === 'devices' && `/${queue.topic_filter.replace('+', '<device>')}`}</code>
         </p>
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
         ${queue.stats.findings?.filter(({kind, message}) => kind !== 'no_consumers' && !queue.stats.problem?.includes(message))
@@ -159,7 +159,7 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Oldest message', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
     ['Consumers', count(stats.subscribers)],
     ['In flight', count(stats.inflight)],
-    ['Stored', count(stats.enqueued)],
+    ['Stored', count(stats.enqueued), false, stats.deleted > 0 && `${count(stats.deleted)} deleted since`],
     ['Delivered', count(stats.delivered)],
     ['Acknowledged', count(stats.acked)],
     ['Rejected', count(stats.rejected)],
