@@ -25,6 +25,7 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -37,6 +38,10 @@ import org.jspecify.annotations.Nullable;
 final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
+
+    /** All other reasons count as dropped, so that the statistics add up. */
+    private static final Set<DropReason> COUNTED_SEPARATELY =
+            Set.of(DropReason.EXPIRED, DropReason.TOO_OLD, DropReason.REPLACED, DropReason.DELETED);
 
     final QueueCounters counters;
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
@@ -266,7 +271,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
         long replaced = counters.drop(DropReason.REPLACED);
         long dropped = Stream.of(DropReason.values())
-                .filter(reason -> !reason.isIntended())
+                .filter(reason -> !COUNTED_SEPARATELY.contains(reason))
                 .mapToLong(counters::drop)
                 .sum();
 
