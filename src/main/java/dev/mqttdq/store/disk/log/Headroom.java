@@ -9,7 +9,8 @@ import java.time.InstantSource;
 /**
  * Keeps the last part of a volume for the logs that keep up. Beyond the disk's reserve, a log must leave as much free
  * as its backlog takes, up to the headroom. Large backlogs therefore stop first. Many small ones could still take it
- * all, so a backlog that does not move must leave half. Belongs to the partition's thread.
+ * all, so one that does not move gets only a small share of the last megabytes.
+ * Belongs to the partition's thread.
  */
 final class Headroom {
 
@@ -18,6 +19,9 @@ final class Headroom {
 
     /** A log that keeps up may hold a whole segment of settled messages, so this many must fit the free space. */
     private static final int SEGMENTS_IN_ROOM = 32;
+
+    /** The last 4 MB of the headroom are this fraction of it, and a stalled log gets this fraction of them. */
+    private static final int STALLED_DIVISOR = 16;
 
     private static final long STALLED_MILLIS = Duration.ofSeconds(30).toMillis();
 
@@ -57,12 +61,15 @@ final class Headroom {
         directory.requireRoom(bytes, false);
         long reserve = directory.disk().reserveBytes(directory.path());
         long headroom = RESERVES * reserve;
-        long leastKept = now - progressedAtMillis >= STALLED_MILLIS ? headroom / 2 : 0;
-        if (usableBytes - reserve - bytes < Math.max(leastKept, Math.min(backlogBytes, headroom))) {
+        long kept = Math.min(backlogBytes, headroom);
+        if (now - progressedAtMillis >= STALLED_MILLIS) {
+            kept = Math.max(kept, Math.min(kept * STALLED_DIVISOR, headroom / STALLED_DIVISOR));
+        }
+        if (usableBytes - reserve - bytes < kept) {
             throw new StorageException(
                     StorageException.Kind.FULL,
                     "the disk of " + directory.path() + " is full: the last " + usableBytes
-                            + " bytes are kept for bridges and queues without a backlog");
+                            + " bytes are kept for bridges and queues with a smaller backlog");
         }
     }
 }
