@@ -2,6 +2,7 @@ package dev.mqttdq.simulation;
 
 import dev.mqttdq.config.settings.BridgeSettings.RemoteSession;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.value.Profile;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
@@ -37,6 +38,15 @@ final class ConnectBounds {
                 .anyMatch(bridge -> bridge.remoteSession() == RemoteSession.PERSISTENT);
     }
 
+    /** The limit that the settings or the profile set; 0 for none. */
+    static int connectsPerMinute(World world) {
+        BrokerSettings remote =
+                world.scenario.configuration(Scenario.MAIN_HOST).remotes().get("r");
+        return remote.profile() == Profile.EMQX
+                ? Scenario.CONNECTS_PER_MINUTE
+                : remote.link().maxConnectsPerMinute();
+    }
+
     void check(ConnectWatch.Client client) {
         Ledger ledger = world.ledger;
         BrokerSettings.LinkSettings link = world.scenario
@@ -44,7 +54,7 @@ final class ConnectBounds {
                 .remotes()
                 .get("r")
                 .link();
-        int limit = link.maxConnectsPerMinute();
+        int limit = connectsPerMinute(world);
         int lastMinute = client.connects.size();
         ledger.require(client.bans <= (limit > 0 ? 0 : 1), "%s was banned %d times", client.id, client.bans);
         // A new process has a new budget.

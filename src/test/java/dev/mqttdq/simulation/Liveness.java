@@ -160,13 +160,7 @@ final class Liveness {
 
     /** With a limit on connects, a fault that closes connections can use up the connects of a minute at once. */
     private Duration connectLimitDelay() {
-        boolean limited = world.scenario
-                        .configuration(Scenario.MAIN_HOST)
-                        .remotes()
-                        .get("r")
-                        .link()
-                        .maxConnectsPerMinute()
-                > 0;
+        boolean limited = ConnectBounds.connectsPerMinute(world) > 0;
         return limited && world.remote.policy(ConnectWatch.class).peakPerMinute() >= Scenario.CONNECTS_PER_MINUTE
                 ? Duration.ofMinutes(1)
                 : Duration.ZERO;

@@ -220,7 +220,7 @@ public record BrokerSettings(
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
      *     broker, which also retry a refused TCP connection every 100 to 250 ms.
      * @param maxConnectsPerMinute Limit on the connects of each client ID in any 60 seconds, for brokers that ban
-     *     frequent connects. 0: no limit, or 14 for a day after a ban.
+     *     frequent connects. 0: no limit, or 14 with an EMQX profile and for a day after a ban.
      * @param maxBytesPerSecond Cap on the MQTT bytes per second that all bridges of this instance publish to this
      *     broker; 0 for no cap.
      * @param clientid Exact client ID, for brokers that bind it to a device. All bridges then publish and subscribe on

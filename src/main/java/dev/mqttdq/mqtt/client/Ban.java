@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.Locale;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Ban {
 
     /** EMQX's {@code flapping_detect} bans the 15th connect of a minute by default. */
-    private static final int LIMIT_AFTER_BAN = 14;
+    private static final int BELOW_EMQX_LIMIT = 14;
 
     private static final long LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
@@ -60,7 +61,16 @@ final class Ban {
     /** The hard limit for each client ID; 0 for none. */
     synchronized int connectsPerMinute(BrokerSettings broker, long now) {
         int configured = broker.link().maxConnectsPerMinute();
-        return configured == 0 && isRecent(now) ? LIMIT_AFTER_BAN : configured;
+        if (configured > 0) {
+            return configured;
+        }
+        return isRecent(now) || isEmqx(broker) ? BELOW_EMQX_LIMIT : 0;
+    }
+
+    /** There the first ban is one too many, because it can destroy the session. */
+    private static boolean isEmqx(BrokerSettings broker) {
+        Profile profile = broker.profile();
+        return profile != null && profile.isEmqx();
     }
 
     /** Null unless there was a ban within a day. */

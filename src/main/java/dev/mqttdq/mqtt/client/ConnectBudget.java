@@ -156,12 +156,18 @@ final class ConnectBudget {
     private Duration untilBelowLimit(BrokerSettings broker, long now) {
         forgetOldConnects(now);
         int limit = ban.connectsPerMinute(broker, now);
-        if (limit == 0 || connects.size() < limit) {
+        if (limit == 0) {
             return Duration.ZERO;
         }
-        long decisive =
-                connects.stream().skip(connects.size() - limit).findFirst().orElseThrow();
-        return Duration.ofNanos(decisive + MINUTE_NANOS - now);
+        long allowedAt = now;
+        if (connects.size() >= limit) {
+            allowedAt =
+                    connects.stream().skip(connects.size() - limit).findFirst().orElseThrow() + MINUTE_NANOS;
+        } else if (broker.isLocal() && connects.size() * 2 >= limit) {
+            // Its queue may overflow in one long gap, so the second half of the connects is spread over the minute.
+            allowedAt = connects.getLast() + 2 * MINUTE_NANOS / (limit + 1);
+        }
+        return Duration.ofNanos(Math.max(0, allowedAt - now));
     }
 
     /** The wait before any CONNECT may be sent. */
