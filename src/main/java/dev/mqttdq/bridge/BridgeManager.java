@@ -53,6 +53,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final BridgeContext context;
     private final OrphanDrains drains;
     private final OrphanCopies copies;
+    private final TopicMoves moves;
+
+    /** Of the reserved candidate. Belongs to the configuration's thread. */
+    private List<String> editWarnings = List.of();
 
     /** The {@code renamed_from} of removed bridges, by their name. */
     private final Map<String, String> formerNames = new HashMap<>();
@@ -70,7 +74,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         this.context = context;
         drains = new OrphanDrains(context);
         copies = new OrphanCopies(context);
-        context.sessions().findMovesWith(new TopicMoves(context, this::followed, this::isLeavingSource)::begin);
+        moves = new TopicMoves(context, this::followed, this::isLeavingSource);
+        context.sessions().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
         addMissing(followed());
         configurations.addListener(this);
@@ -104,7 +109,21 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                     bridge.name(), (name, earlier) -> bridge.settings().renamedFrom());
         }
         replaced.forEach(bridge -> bridge.replace(now));
+        all().values().stream()
+                .filter(bridge -> !replaced.contains(bridge))
+                .forEach(bridge -> moves.recordNeighbours(bridge.settings()));
         addMissing(now);
+    }
+
+    @Override
+    public List<Problem> reserve(Configuration active, Configuration candidate) {
+        editWarnings = TopicEdit.warnings(active, candidate);
+        return List.of();
+    }
+
+    @Override
+    public List<String> losses() {
+        return editWarnings;
     }
 
     @Override

@@ -176,7 +176,7 @@ final class OrphanDrains {
             if (unbatcher != null) {
                 unbatcher.follow(flow.adapter().move());
             }
-            flow.adapter().leave();
+            flow.adapter().retire();
             flow.start();
         }
 

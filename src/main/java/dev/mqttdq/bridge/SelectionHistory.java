@@ -8,21 +8,21 @@ import java.util.stream.Stream;
 /**
  * The messages that a bridge accepts, and those that it accepted before its last edits.
  *
- * @param formers the earlier topics, newest first
+ * @param previous the earlier topics, newest first
  * @param moving whether the session may not have caught up since those edits
  * @param neighbours fingerprints of the bridges that forward some of the same topics to other remotes
- * @param bystanders the neighbours before those edits. No topic has moved to one that is unchanged.
- * @param inherited the {@code renamed_from} whose topics were added to the formers; empty for none
+ * @param unaffectedBridges the neighbours before those edits. No topic has moved to one that is unchanged.
+ * @param inherited the {@code renamed_from} whose topics were added to the previous ones; empty for none
  */
 record SelectionHistory(
         Selection current,
-        List<Topics> formers,
+        List<Topics> previous,
         boolean moving,
         List<String> neighbours,
-        List<String> bystanders,
+        List<String> unaffectedBridges,
         String inherited) {
 
-    private static final int MAX_FORMERS = 16;
+    private static final int MAX_PREVIOUS = 16;
 
     record Topics(TopicFilters filter, TopicFilters excluded) {
 
@@ -31,7 +31,11 @@ record SelectionHistory(
         }
 
         boolean takes(String wireTopic, String topic) {
-            return filter.matches(wireTopic) && !excluded.matches(wireTopic) && !excluded.matches(topic);
+            return filter.matches(wireTopic) && !excludes(wireTopic, topic);
+        }
+
+        boolean excludes(String wireTopic, String topic) {
+            return excluded.matches(wireTopic) || excluded.matches(topic);
         }
     }
 
@@ -40,15 +44,15 @@ record SelectionHistory(
     }
 
     SelectionHistory followedBy(Selection next) {
-        return new SelectionHistory(next, formers, moving, neighbours, bystanders, inherited)
+        return new SelectionHistory(next, previous, moving, neighbours, unaffectedBridges, inherited)
                 .after(List.of(Topics.of(current)), neighbours);
     }
 
     /** The bridge has taken over the session of another. */
     SelectionHistory inheriting(SelectionHistory other) {
         return after(
-                other.withFormers(List.of(Topics.of(other.current))),
-                other.moving ? other.bystanders : other.neighbours);
+                other.withPrevious(List.of(Topics.of(other.current))),
+                other.moving ? other.unaffectedBridges : other.neighbours);
     }
 
     private SelectionHistory after(List<Topics> earlier, List<String> earlierNeighbours) {
@@ -56,22 +60,31 @@ record SelectionHistory(
             return this;
         }
         return new SelectionHistory(
-                current, withFormers(earlier), true, neighbours, moving ? bystanders : earlierNeighbours, inherited);
+                current,
+                withPrevious(earlier),
+                true,
+                neighbours,
+                moving ? unaffectedBridges : earlierNeighbours,
+                inherited);
     }
 
     /** These topics, followed by those of an unfinished move. */
-    private List<Topics> withFormers(List<Topics> newer) {
-        return Stream.concat(newer.stream(), moving ? formers.stream() : Stream.empty())
+    private List<Topics> withPrevious(List<Topics> newer) {
+        return Stream.concat(newer.stream(), moving ? previous.stream() : Stream.empty())
                 .distinct()
-                .limit(MAX_FORMERS)
+                .limit(MAX_PREVIOUS)
                 .toList();
     }
 
     SelectionHistory startedWith(List<String> newNeighbours, String renamedFrom) {
-        return new SelectionHistory(current, formers, moving, newNeighbours, bystanders, renamedFrom);
+        return new SelectionHistory(current, previous, moving, newNeighbours, unaffectedBridges, renamedFrom);
+    }
+
+    SelectionHistory withNeighbours(List<String> newNeighbours) {
+        return startedWith(newNeighbours, inherited);
     }
 
     SelectionHistory finished() {
-        return new SelectionHistory(current, formers, false, neighbours, bystanders, inherited);
+        return new SelectionHistory(current, previous, false, neighbours, unaffectedBridges, inherited);
     }
 }

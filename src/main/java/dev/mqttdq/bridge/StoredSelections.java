@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,16 +60,31 @@ final class StoredSelections {
         }
     }
 
-    /** Does not wait for a shared catalog, and leaves a later edit alone. */
+    /** Leaves a later edit alone. */
     void finishMove(String bridge, SelectionHistory history) {
+        update(
+                bridge,
+                history,
+                stored -> stored.equals(history.withNeighbours(stored.neighbours())) ? stored.finished() : stored);
+    }
+
+    /** Leaves a later edit alone. */
+    void saveNeighbours(String bridge, SelectionHistory history) {
+        update(
+                bridge,
+                history,
+                stored -> stored.current().equals(history.current())
+                        ? stored.withNeighbours(history.neighbours())
+                        : stored);
+    }
+
+    /** Does not wait for a shared catalog. */
+    private void update(String bridge, SelectionHistory ifAbsent, UnaryOperator<SelectionHistory> change) {
         var unused = catalog.update(key(bridge), document -> {
-                    VersionedProperties stored =
-                            VersionedProperties.parse(document, catalog.locate(key(bridge)), MOVE_VERSION);
-                    boolean unchanged =
-                            stored.properties().equals(encode(history).properties());
-                    return unchanged || document.isEmpty()
-                            ? encode(history.finished()).encode()
-                            : document.get();
+                    Properties stored = VersionedProperties.parse(document, catalog.locate(key(bridge)), MOVE_VERSION)
+                            .properties();
+                    return encode(change.apply(stored.isEmpty() ? ifAbsent : decode(stored)))
+                            .encode();
                 })
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
@@ -94,15 +110,15 @@ final class StoredSelections {
         if (selection.unbatch()) {
             stored.setProperty("unbatch", "true");
         }
-        for (int i = 0; i < history.formers().size(); i++) {
+        for (int i = 0; i < history.previous().size(); i++) {
             stored.setProperty(
-                    "former." + i + ".filter", join(history.formers().get(i).filter()));
+                    "former." + i + ".filter", join(history.previous().get(i).filter()));
             stored.setProperty(
-                    "former." + i + ".excluded", join(history.formers().get(i).excluded()));
+                    "former." + i + ".excluded", join(history.previous().get(i).excluded()));
         }
         setUnlessEmpty(stored, "moving", history.moving() ? "true" : "");
         setUnlessEmpty(stored, "neighbours", String.join(",", history.neighbours()));
-        setUnlessEmpty(stored, "bystanders", String.join(",", history.bystanders()));
+        setUnlessEmpty(stored, "bystanders", String.join(",", history.unaffectedBridges()));
         setUnlessEmpty(stored, "inherited", history.inherited());
         if (history.moving()) {
             return new VersionedProperties(MOVE_VERSION, stored);
@@ -135,15 +151,15 @@ final class StoredSelections {
     }
 
     private static SelectionHistory decode(Properties stored) {
-        List<Topics> formers = new ArrayList<>();
+        List<Topics> previous = new ArrayList<>();
         for (int i = 0; stored.containsKey("former." + i + ".filter"); i++) {
-            formers.add(new Topics(
+            previous.add(new Topics(
                     split(stored.getProperty("former." + i + ".filter", "")),
                     split(stored.getProperty("former." + i + ".excluded", ""))));
         }
         return new SelectionHistory(
                 selection(stored),
-                formers,
+                previous,
                 stored.containsKey("moving"),
                 list(stored, "neighbours"),
                 list(stored, "bystanders"),

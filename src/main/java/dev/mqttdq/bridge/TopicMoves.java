@@ -1,15 +1,14 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.SelectionHistory.Topics;
+import dev.mqttdq.bridge.TopicEdit.Successor;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
-import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicMove;
-import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.store.StorageException;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,6 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +27,6 @@ import org.slf4j.LoggerFactory;
 final class TopicMoves {
 
     private static final Logger log = LoggerFactory.getLogger(TopicMoves.class);
-    private static final Selection NOTHING = new Selection(TopicFilters.NONE, TopicFilters.NONE, 0, null, false);
 
     private final BridgeContext context;
     private final StoredSelections selections;
@@ -39,7 +36,7 @@ final class TopicMoves {
     /** The last start of each bridge that has run in this process. */
     private final Map<String, Start> latest = new ConcurrentHashMap<>();
 
-    private record Start(Topics topics, TopicMove move) {}
+    private record Start(SelectionHistory history, TopicMove move) {}
 
     /** @param draining whether a bridge is leaving its source, and so will not subscribe */
     TopicMoves(BridgeContext context, Supplier<Configuration> configuration, Predicate<String> draining) {
@@ -57,8 +54,8 @@ final class TopicMoves {
         SelectionHistory history = load(subscription, settings);
         Start previous = latest.get(name);
         boolean fromReload = previous != null && (previous.move.isFinished() || previous.move.isFromReload());
-        TopicMove move = history.formers().isEmpty() ? TopicMove.NONE : new Move(subscription, history, fromReload);
-        latest.put(name, new Start(Topics.of(history.current()), move));
+        TopicMove move = history.previous().isEmpty() ? TopicMove.NONE : new Move(subscription, history, fromReload);
+        latest.put(name, new Start(history, move));
         return move;
     }
 
@@ -66,7 +63,7 @@ final class TopicMoves {
     private SelectionHistory load(LocalSubscription subscription, @Nullable BridgeSettings settings) {
         try {
             SelectionHistory stored = selections.history(subscription.bridge(), subscription.wanted());
-            return settings == null ? stored.followedBy(NOTHING) : recordStart(subscription, settings, stored);
+            return settings == null ? stored.followedBy(TopicEdit.NOTHING) : recordStart(settings, stored);
         } catch (StorageException e) {
             log.warn(
                     "Bridge {}: cannot read its earlier filters: {}; topics that have moved to another bridge stop at once",
@@ -76,48 +73,31 @@ final class TopicMoves {
         }
     }
 
-    private SelectionHistory recordStart(
-            LocalSubscription subscription, BridgeSettings settings, SelectionHistory stored) {
+    private SelectionHistory recordStart(BridgeSettings settings, SelectionHistory stored) {
         SelectionHistory history = stored;
         String formerName = Objects.requireNonNullElse(settings.renamedFrom(), "");
         if (!formerName.isEmpty() && !formerName.equals(stored.inherited())) {
             history = selections.history(formerName).map(stored::inheriting).orElse(stored);
         }
-        List<String> neighbours = others(subscription, configuration.get())
-                .filter(other ->
-                        !other.remote().server().equals(settings.remote().server()))
-                .filter(other -> other.filterTopic().overlaps(settings.filterTopic()))
-                .map(TopicMoves::fingerprint)
-                .toList();
-        history = history.startedWith(neighbours, formerName);
+        history = history.startedWith(TopicEdit.neighbours(settings, configuration.get()), formerName);
         if (!history.equals(stored)) {
             selections.save(settings.name(), history);
         }
         return history;
     }
 
-    private static Stream<BridgeSettings> others(LocalSubscription subscription, Configuration now) {
-        return now.bridges().values().stream()
-                .filter(other -> other.enable() && !other.name().equals(subscription.bridge()))
-                .filter(other -> !other.source().isListener()
-                        && other.source().server().equals(subscription.source().server()));
+    /** Updates the neighbours of a bridge that a reload has left running, so that its next edit knows them. */
+    void recordNeighbours(BridgeSettings bridge) {
+        Start start = latest.get(bridge.name());
+        if (start == null) {
+            return;
+        }
+        SelectionHistory history = start.history.withNeighbours(TopicEdit.neighbours(bridge, configuration.get()));
+        if (!history.equals(start.history)) {
+            latest.put(bridge.name(), new Start(history, start.move));
+            selections.saveNeighbours(bridge.name(), history);
+        }
     }
-
-    private static String fingerprint(BridgeSettings bridge) {
-        return ClientIdHash.of(bridge.name()
-                + Stream.of(bridge.filterTopic(), bridge.excluded())
-                        .map(filters ->
-                                filters.all().stream().map(TopicFilter::value).toList())
-                        .toList());
-    }
-
-    private static boolean covers(TopicFilters filters, TopicFilter other) {
-        return filters.all().stream()
-                .anyMatch(filter -> new FilterLevels(filter.value()).covers(new FilterLevels(other.value())));
-    }
-
-    /** @param filters those of its subscriptions that may receive moved topics */
-    private record Successor(String name, Topics topics, List<TopicFilter> filters) {}
 
     private record Successors(Configuration configuration, List<Successor> all) {}
 
@@ -134,7 +114,11 @@ final class TopicMoves {
             this.history = history;
             this.fromReload = fromReload;
             finished = !history.moving();
-            successors = findSuccessors(configuration.get());
+            TopicEdit edit = edit(configuration.get());
+            successors = new Successors(edit.configuration(), edit.successors());
+            if (!finished) {
+                edit.warnings().forEach(log::warn);
+            }
             if (!finished && !successors.all.isEmpty()) {
                 log.info(
                         "Bridge {}: topics move to {}; both receive them meanwhile",
@@ -149,7 +133,13 @@ final class TopicMoves {
             Configuration now = configuration.get();
             Successors known = successors;
             if (known.configuration != now && !isOutdatedBy(now)) {
-                known = findSuccessors(now);
+                // Topics that have stopped must not start again because a bridge to another remote is added.
+                boolean hadOtherRemote = !known.all.stream().allMatch(Successor::sameRemote);
+                known = new Successors(
+                        now,
+                        edit(now).successors().stream()
+                                .filter(successor -> successor.sameRemote() || hadOtherRemote)
+                                .toList());
                 successors = known;
             }
             return known.all;
@@ -157,39 +147,11 @@ final class TopicMoves {
 
         /** Whether this bridge is about to restart with other topics, perhaps with the moved ones again. */
         private boolean isOutdatedBy(Configuration now) {
-            BridgeSettings settings = now.bridges().get(subscription.bridge());
-            return !Topics.of(settings == null ? NOTHING : Selection.of(settings))
-                    .equals(Topics.of(history.current()));
+            return !Topics.of(TopicEdit.selection(subscription.bridge(), now)).equals(Topics.of(history.current()));
         }
 
-        private Successors findSuccessors(Configuration now) {
-            return new Successors(
-                    now,
-                    others(subscription, now)
-                            .map(other ->
-                                    new Successor(other.name(), Topics.of(Selection.of(other)), movedFilters(other)))
-                            .filter(successor -> !successor.filters.isEmpty())
-                            .toList());
-        }
-
-        private List<TopicFilter> movedFilters(BridgeSettings other) {
-            if (history.bystanders().contains(fingerprint(other))) {
-                return List.of();
-            }
-            return other.filterTopic().widest().stream()
-                    .filter(filter -> history.formers().stream().anyMatch(former -> mayHaveGivenUp(former, filter)))
-                    .toList();
-        }
-
-        /** Whether the bridge may have lost a topic of this filter since it had the former ones. */
-        private boolean mayHaveGivenUp(Topics former, TopicFilter filter) {
-            Selection current = history.current();
-            Stream<TopicFilter> removed = former.filter().all().stream()
-                    .filter(old -> !covers(current.filter(), old) && !covers(current.filter(), filter));
-            Stream<TopicFilter> excluded =
-                    current.excluded().all().stream().filter(added -> !covers(former.excluded(), added));
-            return new TopicFilters(Stream.concat(removed, excluded).toList())
-                    .overlaps(new TopicFilters(List.of(filter)));
+        private TopicEdit edit(Configuration now) {
+            return new TopicEdit(subscription.bridge(), subscription.source().server(), history, now);
         }
 
         @Override
@@ -198,8 +160,22 @@ final class TopicMoves {
             if ((finished && history.current().filter().matches(wireTopic)) || Selection.isInternal(topic)) {
                 return false;
             }
-            return history.formers().stream().anyMatch(former -> former.takes(wireTopic, topic))
-                    && successors().stream().anyMatch(successor -> successor.topics.takes(wireTopic, topic));
+            boolean excluded = Topics.of(subscription.wanted()).excludes(wireTopic, topic);
+            return history.previous().stream().anyMatch(topics -> topics.takes(wireTopic, topic))
+                    && successors().stream()
+                            .filter(successor -> successor.sameRemote() || !excluded)
+                            .anyMatch(successor -> successor.topics().takes(wireTopic, topic));
+        }
+
+        @Override
+        public Destination destinationOf(TopicFilter earlier) {
+            List<Successor> takers = successors().stream()
+                    .filter(successor -> new TopicFilters(successor.filters()).deliversAnyOf(earlier))
+                    .toList();
+            if (takers.isEmpty() || subscription.wanted().filter().deliversAllOf(earlier)) {
+                return Destination.NONE;
+            }
+            return takers.stream().allMatch(Successor::sameRemote) ? Destination.SAME_REMOTE : Destination.OTHER_REMOTE;
         }
 
         @Override
@@ -208,7 +184,7 @@ final class TopicMoves {
                 return List.of(subscription.bridge());
             }
             return successors().stream()
-                    .filter(successor -> !finished && !hasSubscribed(successor) && !draining.test(successor.name))
+                    .filter(successor -> !finished && !hasSubscribed(successor) && !draining.test(successor.name()))
                     .map(Successor::name)
                     .toList();
         }
@@ -216,20 +192,20 @@ final class TopicMoves {
         private boolean hasSubscribed(Successor successor) {
             return context.sessions()
                             .grantedFilters(
-                                    successor.name, subscription.source().server())
-                            .containsAll(successor.filters)
+                                    successor.name(), subscription.source().server())
+                            .containsAll(successor.filters())
                     && runsWithItsTopics(successor);
         }
 
         /** It may still run with a configuration that excludes them, here or on another instance. */
         private boolean runsWithItsTopics(Successor successor) {
             if (!context.engine().catalog().isShared()) {
-                Start start = latest.get(successor.name);
-                return start != null && start.topics.equals(successor.topics);
+                Start start = latest.get(successor.name());
+                return start != null && Topics.of(start.history.current()).equals(successor.topics());
             }
             return selections
-                    .history(successor.name)
-                    .filter(stored -> Topics.of(stored.current()).equals(successor.topics))
+                    .history(successor.name())
+                    .filter(stored -> Topics.of(stored.current()).equals(successor.topics()))
                     .isPresent();
         }
 

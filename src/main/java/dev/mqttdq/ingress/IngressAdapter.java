@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.ingress.session.CatchUp;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.RetainedMessages;
 import dev.mqttdq.ingress.session.RetainedReplay;
@@ -10,11 +11,12 @@ import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.mqtt.ReceiveBudget;
-import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Receives messages from a source broker for the inbound flow. It connects a {@link SourceSession} to a
@@ -38,6 +40,10 @@ public final class IngressAdapter extends SourceAdapter {
     private final SessionContext context;
 
     private final Receiver receiver;
+
+    /** That receiver, and those of previous sessions. */
+    private final List<Receiver> receivers = new CopyOnWriteArrayList<>();
+
     private final SessionHandover sessions;
     private final MoveWatch moveWatch;
 
@@ -56,8 +62,13 @@ public final class IngressAdapter extends SourceAdapter {
         context = SessionContext.of(subscription, store, runtime, budget, monitor, move());
 
         receiver = new Receiver(context, filter, enqueued, this::session, window);
-        sessions = new SessionHandover(subscription, context, receiver);
-        moveWatch = new MoveWatch(context, receiver, subscription.source().isLocal());
+        receivers.add(receiver);
+        sessions = new SessionHandover(subscription, context, receiver, (previousContext, previousSession) -> {
+            Receiver previous = new Receiver(previousContext, filter, enqueued, previousSession, window);
+            receivers.add(previous);
+            return previous;
+        });
+        moveWatch = new MoveWatch(context, new CatchUp(subscription, context, receiver));
     }
 
     private SourceSession session() {
@@ -114,7 +125,7 @@ public final class IngressAdapter extends SourceAdapter {
 
     /** The number of messages received so far, over all connections. */
     public long arrivals() {
-        return receiver.arrivals();
+        return receivers.stream().mapToLong(Receiver::arrivals).sum();
     }
 
     /**
@@ -125,6 +136,11 @@ public final class IngressAdapter extends SourceAdapter {
     @Override
     public void leave() {
         loop.execute(() -> sessions.setLeaving(true));
+    }
+
+    @Override
+    public void retire() {
+        loop.execute(sessions::retire);
     }
 
     /** Cancels {@link #leave} at any stage, and subscribes again. */
@@ -160,7 +176,10 @@ public final class IngressAdapter extends SourceAdapter {
         var unused = acknowledged
                 .thenCompose(any -> disconnect())
                 .thenRun(() -> loop.execute(() -> completeWhenIdle(idle, 0)));
-        loop.execute(() -> completeWhenIdle(acknowledged, EXTRA_IDLE_POLLS));
+        loop.execute(() -> {
+            receivers.forEach(Receiver::shut);
+            completeWhenIdle(acknowledged, EXTRA_IDLE_POLLS);
+        });
         try {
             loop.await(idle, timeout);
         } finally {
@@ -171,12 +190,12 @@ public final class IngressAdapter extends SourceAdapter {
     }
 
     private CompletableFuture<?> disconnect() {
-        SubscribingConnection connection = session().connection();
-        return connection == null ? CompletableFuture.completedFuture(null) : receiver.receiveUntilClosed(connection);
+        return CompletableFuture.allOf(
+                receivers.stream().map(Receiver::receiveUntilClosed).toArray(CompletableFuture<?>[]::new));
     }
 
     private void completeWhenIdle(CompletableFuture<Void> result, int pollsLeft) {
-        boolean idle = receiver.isIdle();
+        boolean idle = receivers.stream().allMatch(Receiver::isIdle);
         if (idle && pollsLeft == 0) {
             result.complete(null);
         } else if (!result.isDone()) {
@@ -187,12 +206,12 @@ public final class IngressAdapter extends SourceAdapter {
     /** Polls, so that slow storage is reported while a message is waiting and not only afterwards. */
     private void scheduleCheck() {
         loop.schedule(CHECK_INTERVAL, () -> {
-            if (session().connection() != null) {
+            if (session().connection() != null && !receiver.isHolding()) {
                 receiver.oldestSinceNanos().ifPresent(this::warnIfSlow);
             }
             if (isRunning()) {
-                session().check();
-                moveWatch.check(sessions.state(), session().connection());
+                sessions.check();
+                moveWatch.check(sessions);
                 scheduleCheck();
             }
         });

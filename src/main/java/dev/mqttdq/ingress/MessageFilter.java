@@ -13,13 +13,16 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
  * Decides which received messages are stored, and counts those that are dropped. A rejected message is acknowledged,
- * because the broker would otherwise redeliver it forever. Belongs to the connection's thread, except where a method
+ * because the broker would otherwise redeliver it forever. Belongs to one receiving thread at a time,
+ * except where a method
  * says otherwise.
  */
 final class MessageFilter {
@@ -42,6 +45,9 @@ final class MessageFilter {
     /** Filters of an earlier configuration, for which the session may still deliver messages. */
     private final TopicFilters earlierFilters;
 
+    /** The filters that name a queue of the broker, until a message shows that it exists. */
+    private final List<TopicFilter> unprovenQueues = new ArrayList<>();
+
     private volatile BooleanSupplier storeQos0 = () -> true;
     private volatile long lastLoopNanos;
     private volatile boolean warnsOfSparkplug;
@@ -61,7 +67,13 @@ final class MessageFilter {
         nanoTime = runtime.loop()::nanoTime;
         echoes = new Echoes(runtime, monitor);
         overlaps = new OverlapDeduplicator(subscription);
-        earlierFilters = LocalSubscription.withoutShareGroup(sessions.earlierFilters(subscription));
+        earlierFilters = LocalSubscription.withoutShareGroup(
+                sessions.clientIds(subscription.bridge(), subscription.source().server()).stream()
+                        .flatMap(key -> sessions.earlierFilters(subscription.withClientId(key)).stream())
+                        .toList());
+        subscription.filters().stream()
+                .filter(one -> one.brokerQueue().isPresent())
+                .forEach(unprovenQueues::add);
         lastLoopNanos = nanoTime.getAsLong() - LOOP_VISIBLE_NANOS;
     }
 
@@ -84,6 +96,9 @@ final class MessageFilter {
     boolean accepts(InboundPublish publish, boolean includeOwn) {
         Selection wanted = subscription.wanted();
         String topic = publish.topic();
+        if (!unprovenQueues.isEmpty()) {
+            proveQueues(topic);
+        }
         if ((wanted.excludes(topic) && !move.keeps(topic, topic)) || overlaps.isDuplicate(publish)) {
             return false;
         }
@@ -115,6 +130,20 @@ final class MessageFilter {
         return true;
     }
 
+    private void proveQueues(String topic) {
+        for (TopicFilter queue : List.copyOf(unprovenQueues)) {
+            if (queue.delivers(topic) && !arrivesWithoutQueues(topic)) {
+                unprovenQueues.remove(queue);
+                monitor.brokerQueueProven(queue, subscription);
+            }
+        }
+    }
+
+    private boolean arrivesWithoutQueues(String topic) {
+        return Stream.concat(subscription.wanted().filter().all().stream(), earlierFilters.all().stream())
+                .anyMatch(filter -> filter.deliversWithoutQueues(topic));
+    }
+
     /**
      * Decides on a topic that no configured filter matches. It may match an earlier filter, or the broker may have
      * rewritten it.
@@ -127,10 +156,8 @@ final class MessageFilter {
         if (earlierFilters.matches(topic)) {
             // While configurations differ, an earlier filter may be the one that another instance wants. A queue at the
             // broker deletes an acknowledged message for all its consumers.
-            boolean needed = !sessions.mayUnsubscribe()
-                    || Stream.of(wanted.filter(), earlierFilters)
-                            .flatMap(filters -> filters.all().stream())
-                            .anyMatch(filter -> TopicFilter.isBrokerQueue(filter.value()));
+            boolean needed =
+                    !sessions.mayUnsubscribe() || wanted.filter().hasBrokerQueue() || earlierFilters.hasBrokerQueue();
             if (!needed) {
                 enqueued.drop(
                         DropReason.FILTER_REMOVED, topic, "its filter was removed, and has moved to no other bridge");

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,11 +45,11 @@ final class Receiver implements Intake {
     private final MessageFilter filter;
     private final EnqueueCounter enqueued;
     private final Supplier<SourceSession> session;
-    private final CommitWindow window;
+    private final HeldArrivals output;
     private final AtomicLong arrivals = new AtomicLong();
     private volatile @Nullable AckSequence acknowledgements;
 
-    /** @param session the active session; called on the loop only */
+    /** @param session its session; called on the loop only */
     Receiver(
             SessionContext context,
             MessageFilter filter,
@@ -63,7 +64,7 @@ final class Receiver implements Intake {
         this.filter = filter;
         this.enqueued = enqueued;
         this.session = session;
-        this.window = window;
+        output = new HeldArrivals(window);
     }
 
     @Override
@@ -80,8 +81,30 @@ final class Receiver implements Intake {
     public boolean isIdle() {
         SubscribingConnection connection = session.get().connection();
         AckSequence sequence = acknowledgements;
-        boolean unacknowledged = sequence != null && sequence.connection() == connection && sequence.size() > 0;
+        boolean unacknowledged =
+                sequence != null && sequence.connection() == connection && sequence.size() > 0 && !output.isAbandoned();
         return budget.held() == 0 && !unacknowledged && (connection == null || connection.isCaughtUp());
+    }
+
+    @Override
+    public void holdFrom(Predicate<String> topics) {
+        output.holdFrom(topics);
+    }
+
+    @Override
+    public boolean isHolding() {
+        return output.isHolding();
+    }
+
+    @Override
+    public void releaseHeld() {
+        output.release();
+    }
+
+    /** Stops reading for good. */
+    void shut() {
+        budget.shut();
+        output.abandon();
     }
 
     /** The arrival time of the oldest unacknowledged message. */
@@ -90,8 +113,15 @@ final class Receiver implements Intake {
         return sequence == null ? Optional.empty() : sequence.oldestSinceNanos();
     }
 
+    /** During a handover, two connections share the filter. */
     private void receive(
             SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
+        synchronized (filter) {
+            select(connection, publishes, unreleased);
+        }
+    }
+
+    private void select(SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
         boolean skipRetained = retained.areSkippedOn(connection);
         RetainedReplay replay = retained.replay();
         AckSequence sequence = sequence(connection);
@@ -127,11 +157,15 @@ final class Receiver implements Intake {
         if (!accepted.isEmpty()) {
             budget.take(bytes);
         }
-        window.add(accepted, bytes, packets);
+        output.add(accepted, bytes, packets);
     }
 
     /** Disconnects, and stores the QoS 0 messages that are still on their way. The broker redelivers the others. */
-    CompletableFuture<?> receiveUntilClosed(SubscribingConnection connection) {
+    CompletableFuture<?> receiveUntilClosed() {
+        SubscribingConnection connection = session.get().connection();
+        if (connection == null) {
+            return CompletableFuture.completedFuture(null);
+        }
         Set<String> redelivered = new HashSet<>();
         Qos2Deduplicator none = new Qos2Deduplicator();
         return connection.receiveUntilClosed(publish -> {

@@ -68,6 +68,11 @@ public abstract class SourceAdapter extends MessageProducerSupport {
      */
     public abstract void leave();
 
+    /** Like {@link #leave}, but takes the time to receive a backlog that the source could otherwise discard. */
+    public void retire() {
+        leave();
+    }
+
     /** Cancels {@link #leave} at any stage. */
     public abstract void stay();
 

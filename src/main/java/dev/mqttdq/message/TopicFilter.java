@@ -16,6 +16,7 @@ public record TopicFilter(String value) {
     public static final int MAX_BYTES = 65_535;
 
     private static final String SHARED = "$share/";
+    private static final String QUEUE = "$queue/";
     private static final Pattern BROKER_PREFIX = Pattern.compile("\\$(?:(?:queue|stream)/[^/]+/?|(?:q|exclusive)/)");
 
     public TopicFilter {
@@ -65,7 +66,22 @@ public record TopicFilter(String value) {
 
     /** Whether a subscription consumes from a queue at the broker, which divides the messages among its consumers. */
     public static boolean isBrokerQueue(String filter) {
-        return filter.startsWith("$queue/") || filter.startsWith("$q/");
+        return filter.startsWith(QUEUE) || filter.startsWith("$q/");
+    }
+
+    /** The queue at the broker that this filter reads, such as {@code $queue/jobs}; empty for any other filter. */
+    public Optional<String> brokerQueue() {
+        if (value.startsWith(QUEUE)) {
+            int nameEnd = value.indexOf('/', QUEUE.length());
+            return Optional.of(nameEnd < 0 ? value : value.substring(0, nameEnd));
+        }
+        return Optional.of(value).filter(TopicFilter::isBrokerQueue);
+    }
+
+    /** Whether a broker without queues delivers the topic. EMQX then treats {@code $queue/} as a share group. */
+    public boolean deliversWithoutQueues(String topic) {
+        return matches(topic)
+                || (value.startsWith(QUEUE) && taken(value.substring(QUEUE.length()), topic) == topic.length());
     }
 
     /** Whether a subscription to this filter receives the topic. */

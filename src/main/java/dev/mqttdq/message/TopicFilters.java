@@ -76,6 +76,20 @@ public record TopicFilters(List<TopicFilter> all) {
                         one -> others.all.stream().anyMatch(other -> levels(one).overlaps(levels(other))));
     }
 
+    /** Whether one of these filters delivers every topic that the other does. */
+    public boolean deliversAllOf(TopicFilter other) {
+        return all.stream().anyMatch(one -> levels(one.delivered()).covers(levels(other.delivered())));
+    }
+
+    /** Whether one of these filters delivers a topic that the other does. */
+    public boolean deliversAnyOf(TopicFilter other) {
+        return all.stream().anyMatch(one -> levels(one.delivered()).overlaps(levels(other.delivered())));
+    }
+
+    public boolean hasBrokerQueue() {
+        return all.stream().map(TopicFilter::value).anyMatch(TopicFilter::isBrokerQueue);
+    }
+
     private static FilterLevels levels(TopicFilter filter) {
         return new FilterLevels(filter.value());
     }

@@ -10,6 +10,18 @@ public interface TopicMove {
 
     TopicMove NONE = new TopicMove() {};
 
+    /** Where other bridges send the topics that they take over. */
+    enum Destination {
+        NONE,
+        SAME_REMOTE,
+        OTHER_REMOTE
+    }
+
+    /** If the topics of an earlier filter have several destinations, another remote counts. */
+    default Destination destinationOf(TopicFilter earlier) {
+        return Destination.NONE;
+    }
+
     /**
      * Whether to store a message that the bridge's settings no longer select. Does not block.
      *

@@ -21,6 +21,11 @@ public final class ReceiveBudget {
         this.limit = limit;
     }
 
+    /** An empty budget with the same limit, for a second session. */
+    public ReceiveBudget sibling() {
+        return new ReceiveBudget(limit);
+    }
+
     public void take(long bytes) {
         held.addAndGet(bytes);
     }

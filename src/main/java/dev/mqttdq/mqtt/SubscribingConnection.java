@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /** The subscribing role of a connection. */
 public interface SubscribingConnection extends MqttConnection {
 
+    /** Unsubscribing from it gets a response from a broker that ignores pings. */
+    String UNUSED_FILTER = "mqtt-dq/unused";
+
     /**
      * Subscribes; in MQTT 5 with Retain As Published and No Local.
      *

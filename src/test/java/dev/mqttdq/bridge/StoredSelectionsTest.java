@@ -20,7 +20,7 @@ class StoredSelectionsTest {
         SelectionHistory history = selections.history("east").orElseThrow();
 
         assertThat(history.current().filter().matches("a/west/1")).isFalse();
-        assertThat(history.formers()).singleElement().matches(former -> former.takes("a/west/1", "a/west/1"));
+        assertThat(history.previous()).singleElement().matches(former -> former.takes("a/west/1", "a/west/1"));
         selections.save("east", history.finished());
         assertThat(file).content().startsWith("#version=1");
         selections.save("east", history);

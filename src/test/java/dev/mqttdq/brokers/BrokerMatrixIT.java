@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -110,6 +112,72 @@ class BrokerMatrixIT {
                 }
             }
         }
+    }
+
+    /** NATS and Artemis discard the backlog of a filter on UNSUBSCRIBE. Each edit has its own bridge. */
+    @ParameterizedTest
+    @MethodSource("backlogs")
+    void anEditWhileStoppedKeepsTheBacklog(Function<Path, TestBroker> factory, int backlog, @TempDir Path directory)
+            throws Exception {
+        try (TestBroker broker = factory.apply(directory);
+                Mosquitto reference = Mosquitto.started()) {
+            broker.start();
+            // A small window keeps the backlog at the broker.
+            String brokers = """
+                    local { server = "%s", receive_maximum = 10 }
+                    remotes { reference.server = "%s", source = ${local} }
+                    bridges.prefix.source = source
+                    """.formatted(broker.address(), reference.address()) + bridge("prefix", "prefix/#");
+            String before = brokers
+                    + bridge("widen", "widen/+")
+                    + bridge("split", "split/#")
+                    + bridge("merge", half("merge", 0))
+                    + bridge("merged", half("merge", 1));
+            String after = brokers + bridge("widen", "widen/#") + bridge("split", half("split", 0))
+                    + bridge("split-off", half("split", 1)) + bridge("merge", "merge/#")
+                    + "bridges.merge.renamed_from = merged, remotes.source.clientid_prefix = new-";
+            Function<String, ServiceProcess.Builder> service =
+                    settings -> ServiceProcess.builder("edits-" + broker.port(), directory.resolve("data"))
+                            .packaged()
+                            .config(settings);
+            try (CountedTraffic widen = new CountedTraffic("widen", broker, reference);
+                    CountedTraffic split = new CountedTraffic("split", broker, reference);
+                    CountedTraffic merge = new CountedTraffic("merge", broker, reference);
+                    CountedTraffic prefix = new CountedTraffic("prefix", broker, reference)) {
+                Map<String, CountedTraffic> edits =
+                        new TreeMap<>(Map.of("widen", widen, "split", split, "merge", merge, "prefix", prefix));
+                try (ServiceProcess first = service.apply(before).start().awaitReady()) {
+                    edits.keySet().forEach(first.status()::awaitOk);
+                    first.status().awaitOk("merged");
+                }
+                for (CountedTraffic traffic : edits.values()) {
+                    traffic.publish(backlog);
+                }
+                try (ServiceProcess second = service.apply(after).start().awaitReady()) {
+                    assertAllArrive("the edit", edits, second);
+                }
+            }
+        }
+    }
+
+    /** Each broker with a backlog that its default limit allows. */
+    static Stream<Arguments> backlogs() {
+        return brokers()
+                .map(broker ->
+                        Arguments.of(broker, List.of("NATS", "Artemis").contains(broker.getName()) ? 5_000 : 900));
+    }
+
+    private static String bridge(String name, String... filters) {
+        return "bridges.%s { remote = reference, filter_topic = [\"%s\"], remote_topic = \"${topic}\" }%n"
+                .formatted(name, String.join("\", \"", filters));
+    }
+
+    /** The even or the odd topics of a {@link CountedTraffic}. */
+    private static String[] half(String prefix, int parity) {
+        return IntStream.range(0, CountedTraffic.TOPICS)
+                .filter(topic -> topic % 2 == parity)
+                .mapToObj(topic -> prefix + "/" + topic)
+                .toArray(String[]::new);
     }
 
     /**

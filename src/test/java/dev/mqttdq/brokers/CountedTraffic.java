@@ -20,7 +20,7 @@ import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
  */
 final class CountedTraffic implements AutoCloseable {
 
-    private static final int TOPICS = 12;
+    static final int TOPICS = 12;
     private static final int WINDOW = 20;
     private static final long TIMEOUT_MILLIS = 60_000;
 

@@ -6,6 +6,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.SUBSCRIBE;
 import static io.netty.handler.codec.mqtt.MqttMessageType.UNSUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.value.Profile;
@@ -308,7 +309,8 @@ class SourceFaultsIT {
                 assertThat(queue.awaitSize(100).subList(50, 100))
                         .extracting(BridgeMessage::topic)
                         .containsOnly("during");
-                assertThat(notes.others(List.of(), server)).containsExactly(prefix + "b");
+                await().untilAsserted(() ->
+                        assertThat(notes.others(List.of(), server)).containsExactly(prefix + "b"));
             }
         }
     }

@@ -61,10 +61,6 @@ interface BrokerPolicy {
         return filter;
     }
 
-    default boolean queuesQos0Offline() {
-        return false;
-    }
-
     default boolean answersSubscribe() {
         return true;
     }

@@ -32,6 +32,7 @@ final class ConnectWatch implements BrokerPolicy {
     }
 
     boolean bans;
+    boolean banDestroysSession;
 
     /** Runs for each CONNECT, after it is counted. */
     Consumer<Client> check = client -> {};
@@ -55,6 +56,10 @@ final class ConnectWatch implements BrokerPolicy {
         if (bans && now >= client.bannedUntilNanos && client.connects.size() >= CONNECTS_FOR_BAN) {
             client.bans++;
             client.bannedUntilNanos = now + BAN.toNanos();
+            ModelBroker.Session session = connection.broker.sessions.get(client.id);
+            if (banDestroysSession && session != null) {
+                connection.broker.discard(session);
+            }
         }
         check.accept(client);
         return bans && now < client.bannedUntilNanos

@@ -69,6 +69,7 @@ final class EmqxPolicy implements BrokerPolicy {
         broker.policies.add(policy);
         broker.choices.addAll(
                 List.of(ModelBroker.Choice.DELIVERS_QOS_2_BEFORE_RELEASE, ModelBroker.Choice.REPORTS_TAKEOVER));
+        broker.queueing.add(ModelBroker.Queueing.QUEUES_QOS_0);
         policy.scheduleCounter();
         return policy;
     }
@@ -162,11 +163,6 @@ final class EmqxPolicy implements BrokerPolicy {
         String topics =
                 filter.replaceFirst(queuesEnabled ? "^\\$(queue|share)/[^/]+/?" : "^\\$(queue|share/[^/]+)/", "");
         return topics.isEmpty() ? "#" : topics;
-    }
-
-    @Override
-    public boolean queuesQos0Offline() {
-        return true;
     }
 
     @Override

@@ -319,7 +319,7 @@ class EmqxScenariosTest {
     void aLostSessionIsNoLossForAQueueOfTheBroker() {
         local.queuesEnabled = true;
         site.start(UP + "bridges.up.filter_topic = \"$queue/q/a/#\"");
-
+        trickle(1, Duration.ofSeconds(1), false);
         local.restart();
         site.run();
 
@@ -420,6 +420,66 @@ class EmqxScenariosTest {
         site.run();
 
         assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void thePrefixOfAQueueDoesNotExcuseALoss() {
+        site.start(UP + "bridges.up.filter_topic = \"$queue/a/#\"");
+        publish(3_000, 1, false);
+        site.run();
+        local.restart();
+        site.run();
+        assertThat(site.bridge("up").sourceReport().warnings())
+                .filteredOn(SourceWarning::lost)
+                .extracting(SourceWarning::kind)
+                .contains("session_lost", "broker_drops");
+    }
+
+    @Test
+    void theFirstMessageFromAQueueWithdrawsTheReportOfALoss() {
+        local.queuesEnabled = true;
+        site.start(UP + "bridges.up.filter_topic = \"$queue/q/a/#\"");
+        local.restart();
+        site.run();
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.PARTIAL);
+        trickle(1, Duration.ofSeconds(2), false);
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void theProfileAvoidsABanAndLongGaps() {
+        ConnectWatch connects = flapAtABrokerThatBans(
+                "local.profile = emqx",
+                () -> assertThat(site.local.model.sessions.get("mqtt-dq-up").queued)
+                        .hasSizeLessThan(8));
+        site.run();
+        assertThat(connects.bansSoFar()).isZero();
+        assertThat(delivered()).isGreaterThanOrEqualTo(90);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"v4", "v5"})
+    void namesTheBanThatHasDestroyedTheSession(String version) {
+        flapAtABrokerThatBans("local.proto_ver = " + version, () -> {});
+        site.run(ConnectWatch.BAN);
+        assertThat(site.bridge("up").statusReason()).contains("no longer has the session", " ban");
+        assertThat(site.bridge("up").advice())
+                .contains("max_connects_per_minute")
+                .doesNotContain("persistence");
+    }
+
+    private ConnectWatch flapAtABrokerThatBans(String setting, Runnable check) {
+        ConnectWatch connects = new ConnectWatch(site.scheduler);
+        connects.bans = true;
+        connects.banDestroysSession = true;
+        site.local.model.policies.add(connects);
+        site.start(UP + setting);
+        for (int cut = 0; cut < 90; cut++) {
+            trickle(1, Duration.ofSeconds(2), false);
+            check.run();
+            site.loopback.cut();
+        }
+        return connects;
     }
 
     private void publish(int count, int qos, boolean retain) {

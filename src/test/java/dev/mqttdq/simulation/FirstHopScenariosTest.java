@@ -71,12 +71,7 @@ class FirstHopScenariosTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aRestartNeitherLosesNorRepeatsWhatTheBrokerHasSent(int qos) {
-        site.local.model.policies.add(new BrokerPolicy() {
-            @Override
-            public boolean queuesQos0Offline() {
-                return true;
-            }
-        });
+        site.local.model.queueing.add(ModelBroker.Queueing.QUEUES_QOS_0);
         site.start(UP);
         IntStream.range(0, 600)
                 .forEach(i -> site.scheduler.after(

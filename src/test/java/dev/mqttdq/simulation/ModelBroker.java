@@ -58,7 +58,7 @@ final class ModelBroker implements Link.Server {
     }
 
     /** @param identifier 0 for none */
-    record Subscription(MqttSubscriptionOption option, int identifier) {}
+    record Subscription(String filter, MqttSubscriptionOption option, int identifier) {}
 
     /** What MQTT leaves to the broker. Without any, it behaves like mosquitto. */
     enum Choice {
@@ -66,6 +66,20 @@ final class ModelBroker implements Link.Server {
         REPORTS_UNKNOWN_RELEASE,
         REPORTS_TAKEOVER,
         NAMES_DEFECT
+    }
+
+    /** How a broker may keep the messages of a session differently from mosquitto (MQTT 5.0 sections in brackets). */
+    enum Queueing {
+        /** Even if another filter matches them, as NATS, Artemis and EMQX's durable sessions do (3.10.4). */
+        DISCARDS_ON_UNSUBSCRIBE,
+        /** Subscriptions take turns, so a new one overtakes the backlog of an old one (4.6). */
+        QUEUE_PER_SUBSCRIPTION,
+        /** Overlapping subscriptions share one copy, which stays as long as one of them does (3.3.4). */
+        ONE_COPY_PER_SESSION,
+        /** Also while the client is disconnected (4.1). */
+        QUEUES_QOS_0,
+        /** The messages of a new subscription may precede its SUBACK (3.8.4). */
+        DELIVERS_BEFORE_SUBACK
     }
 
     static final class Session {
@@ -92,6 +106,7 @@ final class ModelBroker implements Link.Server {
     final Consumer<String> trace;
     final List<BrokerPolicy> policies = new ArrayList<>();
     final Set<Choice> choices = EnumSet.noneOf(Choice.class);
+    final Set<Queueing> queueing = EnumSet.noneOf(Queueing.class);
     final Map<String, Session> sessions = new TreeMap<>();
     final Map<String, Publication> retained = new TreeMap<>();
     int sessionsCreated;
@@ -196,6 +211,9 @@ final class ModelBroker implements Link.Server {
                         && !(subscription.option.isNoLocal() && session.equals(sender))) {
                     matched = true;
                     queue(session, new Outgoing(message, subscription, false));
+                    if (queueing.contains(Queueing.ONE_COPY_PER_SESSION)) {
+                        break;
+                    }
                 }
             }
         }
@@ -213,14 +231,27 @@ final class ModelBroker implements Link.Server {
 
     void queue(Session session, Outgoing outgoing) {
         if (allows(policy -> policy.queues(session, outgoing))
-                && (outgoing.qos() > 0
-                        || session.connection != null
-                        || policies.stream().anyMatch(BrokerPolicy::queuesQos0Offline))) {
+                && (outgoing.qos() > 0 || session.connection != null || queueing.contains(Queueing.QUEUES_QOS_0))) {
             session.queued.add(outgoing);
             if (session.connection != null) {
                 session.connection.sendQueued();
             }
         }
+    }
+
+    /** Returns whether the subscription existed. Messages in flight are always completed. */
+    boolean unsubscribe(Session session, String filter) {
+        boolean existed = session.subscriptions.remove(filter) != null;
+        if (queueing.contains(Queueing.DISCARDS_ON_UNSUBSCRIBE)) {
+            session.queued.removeIf(
+                    outgoing -> outgoing.subscription.filter.equals(filter) && !isSharedCopy(session, outgoing));
+        }
+        return existed;
+    }
+
+    private boolean isSharedCopy(Session session, Outgoing outgoing) {
+        return queueing.contains(Queueing.ONE_COPY_PER_SESSION)
+                && session.subscriptions.keySet().stream().anyMatch(filter -> matches(filter, outgoing.message.topic));
     }
 
     /** The retained messages that the ledger follows. */

@@ -4,6 +4,7 @@ import dev.mqttdq.simulation.BrokerPolicy.Verdict;
 import dev.mqttdq.simulation.ModelBroker.Choice;
 import dev.mqttdq.simulation.ModelBroker.Outgoing;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.simulation.ModelBroker.Queueing;
 import dev.mqttdq.simulation.ModelBroker.Session;
 import dev.mqttdq.simulation.ModelBroker.Subscription;
 import io.netty.buffer.ByteBuf;
@@ -59,6 +60,7 @@ final class ModelConnection implements Link.Endpoint {
     private final Map<Integer, String> aliases = new HashMap<>();
     private boolean closed;
     private int window;
+    private String lastServedFilter = "";
 
     ModelConnection(ModelBroker broker, Link.Connection transport, int number) {
         this.broker = broker;
@@ -275,10 +277,16 @@ final class ModelConnection implements Link.Endpoint {
                 }
                 case REJECT -> suback.addGrantedQos(MqttQoS.FAILURE);
                 case ACCEPT -> {
-                    copies.addAll(grant(requested.topicFilter(), new Subscription(requested.option(), identifier)));
+                    copies.addAll(grant(
+                            requested.topicFilter(),
+                            new Subscription(requested.topicFilter(), requested.option(), identifier)));
                     suback.addGrantedQos(requested.qualityOfService());
                 }
             }
+        }
+        if (broker.queueing.contains(Queueing.DELIVERS_BEFORE_SUBACK)) {
+            copies.forEach(copy -> broker.queue(session, copy));
+            copies.clear();
         }
         send(suback.build());
         copies.forEach(copy -> broker.queue(session, copy));
@@ -300,20 +308,33 @@ final class ModelConnection implements Link.Endpoint {
         MqttMessageBuilders.UnsubAckBuilder unsuback =
                 MqttMessageBuilders.unsubAck().packetId(id);
         for (String filter : unsubscribe.payload().topics()) {
-            unsuback.addReasonCode(session.subscriptions.remove(filter) == null ? NO_SUBSCRIPTION_EXISTED : 0);
+            unsuback.addReasonCode(broker.unsubscribe(session, filter) ? 0 : NO_SUBSCRIPTION_EXISTED);
         }
         send(unsuback.build());
     }
 
     void sendQueued() {
         while (!session.queued.isEmpty() && session.inflight.size() < window) {
-            Outgoing next = session.queued.remove();
+            Outgoing next = takeQueued();
             if (next.qos() > 0) {
                 session.lastPacketId = session.lastPacketId % MAX_PACKET_ID + 1;
                 session.inflight.put(session.lastPacketId, next);
             }
             send(next, session.lastPacketId, false);
         }
+    }
+
+    private Outgoing takeQueued() {
+        Outgoing next = session.queued.element();
+        if (broker.queueing.contains(Queueing.QUEUE_PER_SUBSCRIPTION)) {
+            next = session.queued.stream()
+                    .filter(queued -> !queued.subscription().filter().equals(lastServedFilter))
+                    .findFirst()
+                    .orElse(next);
+            lastServedFilter = next.subscription().filter();
+        }
+        session.queued.remove(next);
+        return next;
     }
 
     private void send(Outgoing outgoing, int id, boolean duplicate) {

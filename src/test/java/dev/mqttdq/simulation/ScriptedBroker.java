@@ -81,6 +81,10 @@ final class ScriptedBroker implements BrokerPolicy, Link.Server {
         return !loses.test(session.clientId, outgoing.message());
     }
 
+    void identifyAsMosquitto() {
+        retain(0, "$SYS/broker/version", "mosquitto version 2.0.20");
+    }
+
     void publish(String topic, String payload) {
         model.route(Publication.of(topic, payload, 1, false), null);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.ListenerAssembly;
@@ -82,8 +83,8 @@ final class ScriptedSite implements AutoCloseable {
     private int crashes;
     private boolean diskExhausted;
 
-/** Whether the next process keeps the disk, which knows what is durable. */
-private boolean rebooted;
+    /** Whether the next process keeps the disk, which knows what is durable. */
+    private boolean rebooted;
 
     /** That of the current process. */
     @Nullable
@@ -117,9 +118,9 @@ private boolean rebooted;
                 new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
         platform = process;
         if (!rebooted) {
-disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
-}
-rebooted = false;
+            disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
+        }
+        rebooted = false;
         disk.setExhausted(diskExhausted);
         Engine engine = disk.engine(configuration, scheduler.clock());
         InstantSource clock = scheduler.clock();
@@ -164,6 +165,13 @@ rebooted = false;
     /** Connects the client at the far end of the link to the listener. */
     void accept(Link link) {
         listenerThread.accept(link, listener);
+    }
+
+    /** The losses that the plan of this change would list. */
+    List<String> plan(String settings) {
+        ConfigurationListener manager = (ConfigurationListener) bridges.operations();
+        assertThat(manager.reserve(active.current(), load(settings))).isEmpty();
+        return manager.losses();
     }
 
     void reload(String settings) {
@@ -257,7 +265,7 @@ rebooted = false;
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.REFUSING));
         stop();
         disk.reboot();
-rebooted = true;
+        rebooted = true;
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.UP));
     }
 

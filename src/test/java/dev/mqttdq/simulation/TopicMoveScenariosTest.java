@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.ModelBroker.Queueing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +35,11 @@ class TopicMoveScenariosTest {
     private static final String SPLIT = bridge("one", "a/east/#", "") + WEST;
     private static final String EXCLUDED = bridge("one", "a/#", EXCLUDE_WEST) + WEST;
     private static final String MERGED = bridge("one", "a/#", "renamed_from = two");
+
+    private static final String VAULT = """
+            remotes.vault = ${remotes.cloud} { username = vault }
+            bridges.vault { remote = vault, filter_topic = "a/+/private", remote_topic = "vault/${topic}" }
+            """;
 
     private final List<String> published = new ArrayList<>();
     private ScriptedSite site;
@@ -191,7 +198,7 @@ class TopicMoveScenariosTest {
     @MethodSource("seeds")
     @Tag("slow")
     @Tag("simulation")
-    void randomEditsWithCrashesOutagesAndRefusalsLoseNothing(int seed) throws IOException {
+    void randomEditsWithCrashesOutagesAndRefusalsNeitherLoseNorLeak(int seed) throws IOException {
         Random random = new Random(new Random(seed).nextLong());
         List<String> layouts = List.of(
                 SPLIT,
@@ -202,9 +209,22 @@ class TopicMoveScenariosTest {
                 WHOLE + bridge("two", "b/#", ""));
         site.local.supportsV5 = random.nextBoolean();
         site.clustered = site.local.supportsV5 && random.nextInt(3) == 0;
+        Stream.of(Queueing.values()).filter(any -> random.nextBoolean()).forEach(site.local.model.queueing::add);
+        if (site.local.model.queueing.isEmpty()) {
+            site.local.identifyAsMosquitto();
+        }
+        site.local.maxInflight = 1 + random.nextInt(3);
+        int firstPrivateEdit = random.nextInt(8);
         site.start(WHOLE);
+        site.reload(WHOLE + VAULT);
         for (int edit = 0; edit < 8; edit++) {
-            String layout = layouts.get(random.nextInt(layouts.size()));
+            String layout = layouts.get(random.nextInt(layouts.size())) + VAULT;
+            if (edit >= firstPrivateEdit) {
+                layout = withPrivateTopics(layout);
+            }
+            if (edit >= 4 && seed % 3 == 0) {
+                layout += "local.clientid_prefix = new-";
+            }
             site.local.refused.clear();
             site.local.refused.add(List.of("a/west/#", "a/#", "none", "none").get(random.nextInt(4)));
             site.loopback.setState(random.nextInt(5) == 0 ? Link.State.REFUSING : Link.State.UP);
@@ -218,12 +238,15 @@ class TopicMoveScenariosTest {
                 } else {
                     site.crash();
                 }
-                publish();
+                IntStream.range(0, 20).forEach(i -> publish());
                 site.begin(layout);
             }
             // From a millisecond to half a minute, so that the next edit meets each stage of a move.
             for (int step = 0, steps = random.nextInt(16); step < steps; step++) {
                 publish();
+                if (edit >= firstPrivateEdit) {
+                    site.local.publish("a/east/private", "secret");
+                }
                 site.run(ofMillis(1L << step));
             }
         }
@@ -231,6 +254,13 @@ class TopicMoveScenariosTest {
         site.loopback.setState(Link.State.UP);
 
         assertAllDeliveredAndNoMoreDuplicates();
+        assertThat(site.cloud.values("a/+/private")).as("leaked").isEmpty();
+    }
+
+    /** Excludes them from each bridge to the cloud. */
+    private static String withPrivateTopics(String layout) {
+        return layout.replace(EXCLUDE_WEST, "exclude_topic += \"a/west/#\"")
+                .replace("remote = cloud,", "remote = cloud, exclude_topic = [\"a/+/private\"],");
     }
 
     private void publish() {

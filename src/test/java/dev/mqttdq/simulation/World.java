@@ -59,6 +59,10 @@ final class World {
             Stream.of(ModelBroker.Choice.values())
                     .filter(any -> random.nextBoolean())
                     .forEach(broker.choices::add);
+            // The others matter only if filters change or overlap, as in the seeds of TopicMoveScenariosTest.
+            if (seeds.nextBoolean()) {
+                broker.queueing.add(ModelBroker.Queueing.DELIVERS_BEFORE_SUBACK);
+            }
         }
         consumers =
                 new ModelConsumers(scheduler, ledger, scenario.consumers(), Duration.ofMillis(pick(List.of(1, 200))));

@@ -3,8 +3,9 @@ package dev.mqttdq.ingress.session;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicMove;
-import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
@@ -20,25 +21,18 @@ final class EarlierFilters {
 
     private static final Logger log = LoggerFactory.getLogger(EarlierFilters.class);
     private static final Duration POLL = Duration.ofSeconds(1);
-    /** Bounds the duplicates of steady traffic, which cannot be told from a backlog. */
-    private static final Duration MAX_GROUP_OVERLAP = Duration.ofSeconds(30);
-    /** On a slow link, a backlog pauses for a round trip after each window, and for two with QoS 2. */
-    private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
-
     private final LocalSubscription subscription;
     private final SessionStore store;
-    private final ReceiveBudget budget;
-    private final Intake intake;
     private final TopicMove move;
+    private final CatchUp catchUp;
     private final List<String> filters;
 
     /** @param filters as they appear in SUBSCRIBE */
-    EarlierFilters(LocalSubscription subscription, SessionContext context, Intake intake, List<String> filters) {
+    EarlierFilters(LocalSubscription subscription, SessionContext context, CatchUp catchUp, List<String> filters) {
         this.subscription = subscription;
         store = context.store();
-        budget = context.budget();
         move = context.move();
-        this.intake = intake;
+        this.catchUp = catchUp;
         this.filters = filters;
     }
 
@@ -48,55 +42,70 @@ final class EarlierFilters {
 
     /** Call it only after the current filters are granted, or messages that match both would be missed. */
     void remove(Round round) {
-        boolean remoteGroup =
-                !subscription.source().isLocal() && filters.stream().anyMatch(filter -> filter.startsWith("$share/"));
-        awaitQuiet(round, remoteGroup ? MAX_GROUP_OVERLAP : Duration.ZERO);
+        catchUp(round, () -> unsubscribe(round, filters, () -> store.confirmOnly(subscription)));
     }
 
-    /**
-     * Some brokers queue per share group and discard that queue with its last member, so a remote's old group is
-     * drained first.
-     */
-    private void awaitQuiet(Round round, Duration left) {
-        if (left.compareTo(Duration.ZERO) <= 0) {
-            unsubscribe(round);
+    /** Receives the backlog of the filters that need it, and meanwhile keeps no others subscribed. */
+    void catchUp(Round round, Runnable then) {
+        if (!filters.isEmpty() && !move.awaited().isEmpty()) {
+            round.schedule(POLL, () -> catchUp(round, then));
             return;
         }
-        long before = intake.arrivals();
-        boolean idleBefore = intake.isIdle();
-        round.schedule(QUIET_PERIOD, () -> {
-            boolean silent = intake.arrivals() == before;
-            boolean blocked =
-                    budget.held() > 0 || !round.connection().blockedBy().isEmpty();
-            if (budget.isShut() || (silent && blocked)) {
-                // The silence says nothing about the backlog.
-                awaitQuiet(round, left);
-            } else if (silent && idleBefore && intake.isIdle()) {
-                unsubscribe(round);
-            } else {
-                awaitQuiet(round, left.minus(QUIET_PERIOD));
-            }
-        });
+        List<String> wanted = filters.stream().filter(this::needsCatchUp).toList();
+        if (wanted.isEmpty()) {
+            then.run();
+            return;
+        }
+        List<String> others =
+                filters.stream().filter(filter -> !wanted.contains(filter)).toList();
+        unsubscribe(round, others, () -> {});
+        catchUp.beforeUnsubscribe(round, then);
     }
 
-    private void unsubscribe(Round round) {
-        if (filters.isEmpty()) {
-            store.confirmOnly(subscription);
+    /** Whether the filter's backlog is still wanted, and waiting for it sends no new message to a wrong remote. */
+    private boolean needsCatchUp(String onWire) {
+        TopicFilter filter =
+                LocalSubscription.withoutShareGroup(List.of(onWire)).all().get(0);
+        TopicFilters current = subscription.wanted().filter();
+        // A queue of the broker outlives its subscription.
+        if (TopicFilter.isBrokerQueue(onWire)) {
+            return false;
+        }
+        if (current.hasBrokerQueue()) {
+            // Such a bridge forwards all that it receives.
+            return current.deliversAllOf(filter);
+        }
+        return switch (move.destinationOf(filter)) {
+            case OTHER_REMOTE -> false;
+            case SAME_REMOTE -> true;
+            case NONE -> current.deliversAnyOf(filter) || hasFormerNodeName(filter);
+        };
+    }
+
+    private boolean hasFormerNodeName(TopicFilter filter) {
+        return RenamedTopics.of(List.of(subscription.clientId()), subscription, store)
+                .successors()
+                .containsKey(filter);
+    }
+
+    private void unsubscribe(Round round, List<String> due, Runnable done) {
+        if (due.isEmpty()) {
+            done.run();
             return;
         }
-        if (!store.mayUnsubscribe() || !move.awaited().isEmpty() || !store.revoke(subscription.clientId(), filters)) {
-            round.schedule(POLL, () -> unsubscribe(round));
+        if (!store.mayUnsubscribe() || !move.awaited().isEmpty() || !store.revoke(subscription.clientId(), due)) {
+            round.schedule(POLL, () -> unsubscribe(round, due, done));
             return;
         }
-        round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
+        round.connection().unsubscribe(due, round.<@Nullable RemoteException>onResponse(refusal -> {
             if (refusal == null) {
-                store.confirmOnly(subscription);
+                done.run();
             } else {
                 log.warn(
                         "{}: {} refused to unsubscribe {}: {}",
                         subscription.bridge(),
                         subscription.source().displayName(),
-                        Printable.of(String.join(", ", filters)),
+                        Printable.of(String.join(", ", due)),
                         refusal.getMessage());
             }
         }));

@@ -46,6 +46,7 @@ final class FilterSubscriber {
     private final SessionContext context;
     private final Intake intake;
     private final Grants grants;
+    private final CatchUp catchUp;
     private final GrantChecks checks;
     private final FilterRequests requests = new FilterRequests();
     private final BackOff refusals = BackOff.ofSubscription();
@@ -60,6 +61,7 @@ final class FilterSubscriber {
         this.context = context;
         this.intake = intake;
         this.grants = grants;
+        catchUp = new CatchUp(subscription, context, intake);
         checks = new GrantChecks(subscription, context.monitor());
     }
 
@@ -75,7 +77,7 @@ final class FilterSubscriber {
             return;
         }
         EarlierFilters earlier = new EarlierFilters(
-                subscription, context, intake, context.store().begin(subscription));
+                subscription, context, catchUp, context.store().begin(subscription));
         if (subscription.needsIdentifiers() && !usesIdentifiers(round)) {
             log.warn(
                     "{}: {} does not support subscription identifiers; messages that match several of {} may be duplicated",

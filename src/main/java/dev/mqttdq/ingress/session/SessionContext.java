@@ -8,7 +8,12 @@ import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 
-/** The collaborators that the successive sessions of one inbound flow share. */
+/**
+ * The collaborators of the sessions of one inbound flow.
+ *
+ * @param primary false for a previous session, which is drained beside the current one and leaves the monitoring of
+ *     the broker to it
+ */
 public record SessionContext(
         SessionStore store,
         ClientRuntime runtime,
@@ -16,7 +21,8 @@ public record SessionContext(
         SourceMonitor monitor,
         BrokerDropWatch dropWatch,
         RetainedMessages retained,
-        TopicMove move) {
+        TopicMove move,
+        boolean primary) {
 
     public static SessionContext of(
             LocalSubscription subscription,
@@ -25,7 +31,11 @@ public record SessionContext(
             ReceiveBudget budget,
             SourceMonitor monitor,
             TopicMove move) {
-        BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store.dropBaselines(), runtime);
-        return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages(), move);
+        BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store, runtime);
+        return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages(), move, true);
+    }
+
+    SessionContext forPreviousSession() {
+        return new SessionContext(store, runtime, budget.sibling(), monitor, dropWatch, retained, move, false);
     }
 }

@@ -12,51 +12,67 @@ import org.jspecify.annotations.Nullable;
 /**
  * Empties a session before it is ended. It unsubscribes all filters, so that the other members of a share group receive
  * the new messages, and waits until the broker's backlog is stored and acknowledged.
- *
- * <p>No packet marks the end of the backlog, and silence alone could be a hung broker. So UNSUBSCRIBE is repeated: the
- * session is empty when the broker has responded at least twice, and no message arrived from before the last request
- * until the quiet period ends. A new connection starts a new drain. Belongs to the session's loop.
+ * A new connection starts a new drain. Belongs to the session's loop.
  */
 final class SessionDrain {
 
-    private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
+    private static final Duration POLL = Duration.ofSeconds(1);
 
     private static final String UNSAVED = "cannot unsubscribe until the broker sessions are saved";
 
     private final LocalSubscription subscription;
     private final SessionContext context;
     private final SessionStore store;
-    private final Intake intake;
+    private final CatchUp catchUp;
     private final Runnable onDrained;
-    private long roundTripNanos;
+    private boolean catchesUp;
 
     SessionDrain(LocalSubscription subscription, SessionContext context, Intake intake, Runnable onDrained) {
         this.subscription = subscription;
         this.context = context;
         store = context.store();
-        this.intake = intake;
+        catchUp = new CatchUp(subscription, context, intake);
         this.onDrained = onDrained;
+    }
+
+    /** Stays subscribed until the backlog has arrived. An instance that shuts down has no time for that. */
+    void catchUpFirst() {
+        catchesUp = true;
+    }
+
+    CatchUp catchUp() {
+        return catchUp;
     }
 
     void begin(Round round) {
         if (!context.move().awaited().isEmpty()) {
-            round.schedule(QUIET_PERIOD, () -> begin(round));
-            return;
+            round.schedule(POLL, () -> begin(round));
+        } else if (catchesUp && !divertsMessages()) {
+            new EarlierFilters(subscription, context, catchUp, store.filters(subscription.clientId()))
+                    .catchUp(round, () -> leave(round));
+        } else {
+            leave(round);
         }
+    }
+
+    /** A removed bridge would put a part of its successor's new messages into its orphaned queue. */
+    private boolean divertsMessages() {
+        return context.primary() && store.sharesGroup(subscription);
+    }
+
+    private void leave(Round round) {
+        catchesUp = false;
         store.leaving(subscription);
         // Only a session that relies on its stored grants has to wait for the disk.
         if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))
                 || !subscription.resubscribingReplays(round.connack().features().version())) {
-            unsubscribe(round, true);
+            catchUp.afterUnsubscribe(round, answered -> unsubscribe(round, answered), onDrained);
         } else {
-            round.retry(UNSAVED, BackOff.STEADY, () -> begin(round));
+            round.retry(UNSAVED, BackOff.STEADY, () -> leave(round));
         }
     }
 
-    private void unsubscribe(Round round, boolean first) {
-        long arrivalsBefore = intake.arrivals();
-        boolean idleBefore = intake.isIdle();
-        long sentAtNanos = context.runtime().loop().nanoTime();
+    private void unsubscribe(Round round, Runnable answered) {
         List<String> filters = Stream.concat(
                         subscription.subscribedFilters().stream(), store.earlierFilters(subscription).stream())
                 .toList();
@@ -64,25 +80,10 @@ final class SessionDrain {
             if (refusal != null) {
                 String problem =
                         subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
-                round.retry(problem, BackOff.STEADY, () -> unsubscribe(round, true));
+                round.retry(problem, BackOff.STEADY, () -> leave(round));
                 return;
             }
-            long tookNanos = context.runtime().loop().nanoTime() - sentAtNanos;
-            roundTripNanos = first ? tookNanos : Math.min(roundTripNanos, tookNanos);
-            round.schedule(first ? QUIET_PERIOD : quietPeriod(), () -> {
-                boolean quiet = intake.arrivals() == arrivalsBefore && idleBefore && intake.isIdle();
-                // A flow that is stopping reads nothing, so its silence says nothing about the backlog.
-                if (quiet && !first && !context.budget().isShut()) {
-                    onDrained.run();
-                } else {
-                    unsubscribe(round, false);
-                }
-            });
+            answered.run();
         }));
-    }
-
-    /** After a QoS 2 message, the broker needs one more round trip before it may send the next. */
-    private Duration quietPeriod() {
-        return Duration.ofNanos(Math.max(QUIET_PERIOD.toNanos(), roundTripNanos * 3 / 2));
     }
 }

@@ -7,21 +7,25 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionOwners;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.message.TopicFilters;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the active {@link SourceSession}, and moves to a new client ID without loss when {@code clientid_prefix} has
- * changed. The new session subscribes first and then disconnects, so that the broker queues for it while the old one is
- * drained and ended. That keeps the order; messages published while both are subscribed arrive twice. An interrupted
- * handover is repeated at the next start.
+ * Owns the current {@link SourceSession}, and drains and ends the previous ones after a merge or a change of client ID.
+ * The current session subscribes first, and stays connected so that it misses no QoS 0 message. Its messages are held
+ * until the previous backlog has arrived, which keeps the order. Messages published while both are subscribed arrive
+ * twice. An interrupted handover is repeated at the next start.
  *
  * <p>Belongs to the loop; any thread may call {@link #state} and {@link #subscribed}.
  */
@@ -34,9 +38,16 @@ public final class SessionHandover {
     /** The old ID may be unauthorized by now, or in use by another site. It must not block the new session. */
     private static final int MAX_DISCONNECTS = 3;
 
+    /** Creates the receiving side of a previous session. */
+    public interface Intakes {
+        Intake create(SessionContext context, Supplier<SourceSession> session);
+    }
+
     private enum Phase {
         SUBSCRIBING_NEW,
         DRAINING_OLD,
+        /** The current session is disconnected, because the broker may allow only one connection. */
+        DRAINING_OLD_ALONE,
         DONE
     }
 
@@ -45,15 +56,24 @@ public final class SessionHandover {
     private final EventLoop loop;
     private final SessionContext context;
     private final Intake intake;
+    private final Intakes previousIntakes;
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
     private volatile SourceSession session;
+
+    /** The last previous session that was started; null if there was none. */
+    private volatile @Nullable SourceSession previous;
+
+    private volatile boolean holding;
+    private boolean retiring;
     private volatile Phase phase = Phase.DONE;
     private volatile boolean leaving;
     private boolean stopped;
     private HandoverPlan plan;
     private @Nullable NameChange plannedFor;
 
-    public SessionHandover(LocalSubscription subscription, SessionContext context, Intake intake) {
+    public SessionHandover(
+            LocalSubscription subscription, SessionContext context, Intake intake, Intakes previousIntakes) {
+        this.previousIntakes = previousIntakes;
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
@@ -66,14 +86,43 @@ public final class SessionHandover {
     private SourceSession firstSession() {
         oldSessions.addAll(plan.drained());
         phase = oldSessions.isEmpty() ? Phase.DONE : Phase.SUBSCRIBING_NEW;
-        // Until the old sessions are drained, the new one acknowledges nothing, so that the broker keeps its messages.
-        return phase == Phase.DONE
-                ? receiving(plan.target())
-                : new SourceSession(plan.target(), context, intake, MessageListener.NONE);
+        List<TopicFilters> older = oldSessions.stream()
+                .filter(old -> !sharesConnection(old))
+                .map(old -> LocalSubscription.withoutShareGroup(context.store().filters(old.clientId())))
+                .toList();
+        holding = !older.isEmpty();
+        if (holding) {
+            // An interrupted drain has forgotten its filters, and a new node name changes the topics.
+            boolean anyTopic = older.contains(TopicFilters.NONE)
+                    || !plan.topics().successors().isEmpty();
+            intake.holdFrom(topic -> anyTopic || older.stream().anyMatch(filters -> filters.matches(topic)));
+        }
+        return newSession(plan.target(), context, intake);
     }
 
-    private SourceSession receiving(LocalSubscription source) {
-        return new SourceSession(source, context, intake, plan.topics().before(intake.newListener()));
+    /** Bridges with an exact client ID have one session at the broker, which keeps the order itself. */
+    private boolean sharesConnection(LocalSubscription old) {
+        return old.wireClientId().equals(plan.target().wireClientId());
+    }
+
+    private SourceSession newSession(LocalSubscription source, SessionContext itsContext, Intake itsIntake) {
+        return new SourceSession(source, itsContext, itsIntake, plan.topics().before(itsIntake.newListener()));
+    }
+
+    /** Whether no previous session is left. */
+    public boolean isDone() {
+        return phase == Phase.DONE;
+    }
+
+    private Optional<SourceSession> draining() {
+        Phase now = phase;
+        return Optional.ofNullable(previous).filter(any -> now != Phase.DONE && now != Phase.SUBSCRIBING_NEW);
+    }
+
+    /** Updates the warnings. Call it once a second. */
+    public void check() {
+        session.check();
+        draining().ifPresent(SourceSession::check);
     }
 
     public SourceSession session() {
@@ -81,12 +130,13 @@ public final class SessionHandover {
     }
 
     public IngressState state() {
-        boolean done = phase == Phase.DONE;
-        IngressState state = session.state();
-        return done
-                ? state
-                : new IngressState(
-                        state.connected(), false, state.problem(), leaving ? Presence.LEAVING : Presence.STAYING);
+        if (isDone()) {
+            return session.state();
+        }
+        boolean waiting = holding || phase == Phase.DRAINING_OLD_ALONE;
+        IngressState state = draining().filter(any -> waiting).orElse(session).state();
+        Presence presence = leaving ? Presence.LEAVING : Presence.STAYING;
+        return new IngressState(state.connected(), state.subscribed() && !waiting, state.problem(), presence);
     }
 
     /** Completes when the broker first grants the subscription. */
@@ -132,64 +182,136 @@ public final class SessionHandover {
 
     public void stop() {
         stopped = true;
+        draining().ifPresent(SourceSession::stop);
         session.stop();
+    }
+
+    /** Leaves after the backlog has arrived. */
+    public void retire() {
+        retiring = true;
+        setLeaving(true);
     }
 
     public void setLeaving(boolean leave) {
         leaving = leave;
-        if (phase == Phase.DONE && leave) {
-            session.leave();
-        } else if (phase == Phase.DONE) {
+        if (!isDone()) {
+            return;
+        }
+        if (!leave) {
             session.stay();
+        } else if (retiring) {
+            session.retire();
+        } else {
+            session.leave();
         }
     }
 
     private void advance() {
-        if (stopped || phase == Phase.DONE) {
+        if (stopped || isDone() || context.budget().isShut()) {
             return;
         }
-        IngressState state = session.state();
-        if (phase == Phase.SUBSCRIBING_NEW) {
-            if (state.subscribed()) {
-                nextSession();
-            }
-        } else if (state.presence() == Presence.LEFT) {
-            oldSessions.remove();
-            nextSession();
-        } else if (session.disconnects() >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
-            LocalSubscription old = oldSessions.remove();
-            context.monitor()
-                    .warn(
-                            Kind.HANDOVER_INCOMPLETE,
-                            true,
-                            "the previous session '%s' could not be drained (%s) and may still hold messages"
-                                    .formatted(Printable.of(old.wireClientId()), state.whyNotLeft()),
-                            old.source().equals(subscription.source())
-                                    ? "Make sure that this client ID is authorized and that no other site uses it, then restart the service"
-                                    : "Let the former account '"
-                                            + Printable.of(old.source().username())
-                                            + "' log in with the current password, then restart the service");
-            nextSession();
+        if (phase != Phase.SUBSCRIBING_NEW) {
+            followDrain(Objects.requireNonNull(previous));
+        } else if (session.state().subscribed() || (isBlockedByHold() && isGranted())) {
+            phase = Phase.DRAINING_OLD;
+            drainNext();
+        } else if (isBlockedByHold()) {
+            // The SUBACK is behind more messages than can be held.
+            releaseHeld();
         }
         loop.schedule(POLL, this::advance);
     }
 
-    private void nextSession() {
-        session.stop();
+    private boolean isBlockedByHold() {
+        return intake.isHolding() && context.budget().isFull();
+    }
+
+    /** Whether the current session was subscribed before this handover, or in an interrupted one. */
+    private boolean isGranted() {
+        return session.connection() != null
+                && context.store()
+                        .confirmed(plan.target())
+                        .containsAll(plan.target().filters());
+    }
+
+    private void followDrain(SourceSession old) {
+        IngressState state = old.state();
+        boolean ended = state.presence() == Presence.LEFT;
+        if (ended || old.disconnects() >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
+            LocalSubscription finished = oldSessions.remove();
+            if (!ended) {
+                warnOfIncomplete(finished, state);
+            }
+            old.stop();
+            drainNext();
+        } else if (holding && old.disconnects() == MAX_DISCONNECTS - 1 && !state.connected()) {
+            pauseCurrent();
+        } else if (old.catchUp().isTakingLong()
+                || (intake.isHolding() && old.catchUp().isLikely())) {
+            // Catching up can take minutes, in which the broker's queue for the current session could overflow.
+            releaseHeld();
+        }
+    }
+
+    private void pauseCurrent() {
+        if (phase == Phase.DRAINING_OLD && !sharesConnection(oldSessions.element())) {
+            phase = Phase.DRAINING_OLD_ALONE;
+            session.pause();
+        }
+    }
+
+    private void releaseHeld() {
+        intake.releaseHeld();
+        holding = false;
+    }
+
+    private void warnOfIncomplete(LocalSubscription old, IngressState state) {
+        String advice = "Make sure that this client ID is authorized and that no other site uses it";
+        if (!old.source().equals(subscription.source())) {
+            advice = "Let the former account '" + Printable.of(old.source().username())
+                    + "' log in with the current password";
+        }
+        context.monitor()
+                .warn(
+                        Kind.HANDOVER_INCOMPLETE,
+                        true,
+                        "the previous session '%s' could not be drained (%s) and may still hold messages"
+                                .formatted(Printable.of(old.wireClientId()), state.whyNotLeft()),
+                        advice + ", then restart the service");
+    }
+
+    private void drainNext() {
         LocalSubscription old = oldSessions.peek();
-        LocalSubscription target = plan.target();
-        session = receiving(old == null ? target : old);
-        phase = old == null ? Phase.DONE : Phase.DRAINING_OLD;
-        if (old != null) {
-            log.info(
-                    "{}: client ID changed to '{}'; draining the previous session '{}'",
-                    target.bridge(),
-                    Printable.of(target.wireClientId()),
-                    Printable.of(old.wireClientId()));
+        if (old == null) {
+            finish();
+            return;
         }
-        if (old != null || leaving) {
-            session.leave();
+        log.info(
+                "{}: client ID changed to '{}'; draining the previous session '{}'",
+                old.bridge(),
+                Printable.of(plan.target().wireClientId()),
+                Printable.of(old.wireClientId()));
+        if (context.runtime().network().allowsOneConnection(old.source())
+                || context.store().exclusiveClientId(old.source()).isPresent()) {
+            pauseCurrent();
         }
-        session.start();
+        SessionContext oldContext = context.forPreviousSession();
+        AtomicReference<SourceSession> created = new AtomicReference<>();
+        SourceSession next = newSession(
+                old, oldContext, previousIntakes.create(oldContext, () -> Objects.requireNonNull(created.get())));
+        created.set(next);
+        previous = next;
+        next.retire();
+        next.start();
+    }
+
+    private void finish() {
+        boolean paused = phase == Phase.DRAINING_OLD_ALONE;
+        releaseHeld();
+        phase = Phase.DONE;
+        setLeaving(leaving);
+        if (paused) {
+            session.start();
+        }
     }
 }

@@ -55,6 +55,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private SessionPhase phase = SessionPhase.ACTIVE;
     private boolean started;
+    private boolean banned;
     private int disconnects;
     private long arrivalsAtLastCheck;
     private long arrivalsAtEarlierCheck;
@@ -179,7 +180,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = false;
         abandonAttempt();
         supervisor.stop();
-        context.dropWatch().stop();
+        stopDropWatch();
         grants.resume();
         endRound();
     }
@@ -214,10 +215,27 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
     }
 
+    /** Like {@link #leave}, but receives the backlog before it unsubscribes. */
+    void retire() {
+        drain.catchUpFirst();
+        leave();
+    }
+
+    /** The progress of {@link #retire}. */
+    CatchUp catchUp() {
+        return drain.catchUp();
+    }
+
+    /** Disconnects until the next {@link #start}. */
+    void pause() {
+        stop();
+        publishState(false, false, null);
+    }
+
     void leave() {
         if (phase == SessionPhase.ACTIVE) {
             transitionTo(SessionPhase.DRAINING);
-            context.dropWatch().stop();
+            stopDropWatch();
             publishState(state.connected(), false, round == null ? state.problem() : null);
             if (round != null) {
                 beginRound(round.connection(), round.connack());
@@ -275,7 +293,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
         }
-        checks.connected(connack, context.store().exists(subscription));
+        checks.connected(connack, context.store().exists(subscription), banned);
+        banned = false;
         context.store()
                 .recordProtocol(subscription.clientId(), connack.features().version());
         if (connack.sessionPresent() && !connection.isSessionInDoubt()) {
@@ -290,6 +309,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
+        banned |= reason.suggestsBan();
         arrivalsAtLastCheck = intake.arrivals();
         backlog.disconnected(intake.arrivals());
         subscriber.disconnected(reason);
@@ -300,7 +320,15 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         endRound();
         String problem = Objects.requireNonNullElse(conflict, supervisor.describe(reason));
         publishState(false, false, phase.isDrained() ? null : problem);
-        context.dropWatch().disconnected(reason);
+        if (context.primary()) {
+            context.dropWatch().disconnected(reason);
+        }
+    }
+
+    private void stopDropWatch() {
+        if (context.primary()) {
+            context.dropWatch().stop();
+        }
     }
 
     private void beginRound(SubscribingConnection connection, Connack connack) {
@@ -372,15 +400,17 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             checks.connackIsSlow(subscription.source().connectTimeout());
             publishState(false, false, "waiting for CONNACK while the broker may be loading the session");
         }
-        checks.clientIdConflict(supervisor.clientIdConflict());
-        checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
-        if (round != null) {
+        if (context.primary()) {
+            checks.clientIdConflict(supervisor.clientIdConflict());
+            checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
+        }
+        if (round != null && context.primary()) {
             context.dropWatch().check(intake.arrivals());
         }
         // With continuing traffic, an overflow has just changed the counter.
         int limit = backlog.sample(
                 intake.arrivals(), loop.nanoTime(), !context.dropWatch().isObservable());
-        if (limit > 0 && !context.dropWatch().hasCounter() && !subscription.readsBrokerQueues()) {
+        if (limit > 0 && !context.dropWatch().hasCounter() && !context.monitor().readsBrokerQueues(subscription)) {
             checks.backlogReached(limit);
         }
     }

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -44,8 +45,6 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private static final int MAX_BYTES_WITHOUT_REQUEST = 32 << 10;
     /** Bounds the cost of confirming a stream of QoS 0 messages. */
     private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
-
-    private static final String UNUSED_FILTER = "mqtt-dq/unused";
 
     /** Netty adds this to the pending byte count for each queued write. */
     private static final int WRITE_OVERHEAD = 96;
@@ -197,7 +196,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
      */
     private void unsubscribeFromNothing() {
         long start = written;
-        request(id -> Packets.unsubscribe(id, List.of(UNUSED_FILTER)), code -> {
+        request(id -> Packets.unsubscribe(id, List.of(SubscribingConnection.UNUSED_FILTER)), code -> {
             confirmer.unsubscribeAnswered(start);
             confirmQos0AtIntervals();
         });

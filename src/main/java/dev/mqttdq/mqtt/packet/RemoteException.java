@@ -44,6 +44,7 @@ public class RemoteException extends RuntimeException {
         NOT_LISTENING,
         CREDENTIALS_REFUSED,
         BANNED,
+        POSSIBLY_BANNED,
         UNTRUSTED_CERTIFICATE,
         UNANSWERED_CONNECT
     }
@@ -96,9 +97,15 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.BANNED;
     }
 
+    /** Whether the client is banned, or a ban is the more likely cause of a refusal. */
+    public boolean suggestsBan() {
+        return isBan() || kind == Kind.POSSIBLY_BANNED;
+    }
+
     /** This refusal of the credentials, if a ban is its more likely cause. */
     public RemoteException asPossibleBan() {
-        return new RemoteException(reason, code, getMessage() + ", possibly a ban after frequent connects", Kind.OTHER);
+        return new RemoteException(
+                reason, code, getMessage() + ", possibly a ban after frequent connects", Kind.POSSIBLY_BANNED);
     }
 
     /** The broker sent DISCONNECT. */

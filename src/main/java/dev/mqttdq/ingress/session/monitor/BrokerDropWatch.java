@@ -5,6 +5,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.DropBaselines;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
@@ -55,6 +56,7 @@ public final class BrokerDropWatch {
     private final ClientRuntime runtime;
     private final BrokerSettings source;
     private final SourceMonitor monitor;
+    private final SessionStore store;
     private final DropBaselines baselines;
     private final DropCounterRequests requests;
     private boolean resumed;
@@ -80,11 +82,12 @@ public final class BrokerDropWatch {
     private @Nullable String counterFilter;
 
     public BrokerDropWatch(
-            LocalSubscription subscription, SourceMonitor monitor, DropBaselines baselines, ClientRuntime runtime) {
+            LocalSubscription subscription, SourceMonitor monitor, SessionStore store, ClientRuntime runtime) {
         this.runtime = runtime;
         this.subscription = subscription;
         this.monitor = monitor;
-        this.baselines = baselines;
+        this.store = store;
+        baselines = store.dropBaselines();
         source = subscription.source();
         requests = new DropCounterRequests(
                 source.profile() == Profile.EMQX
@@ -128,6 +131,9 @@ public final class BrokerDropWatch {
         if (!sessionPresent) {
             createdSession = true;
             // The broker may have restarted with other settings.
+            if (hasMosquittoCounter()) {
+                store.setKeepsBacklog(source.server(), false);
+            }
             counterFilter = null;
             isMosquitto = false;
             connectedSeconds = 0;
@@ -274,6 +280,9 @@ public final class BrokerDropWatch {
     public void observe(String topic, byte[] payload, long received) {
         if (isEnabled()) {
             record(topic, payload, received);
+            if (hasMosquittoCounter()) {
+                store.setKeepsBacklog(source.server(), true);
+            }
         }
         if (connection == null || unsubscribed || !isPersistent() || (isEnabled() && !isObservable())) {
             return;
@@ -334,7 +343,7 @@ public final class BrokerDropWatch {
                     : "Raise mqtt.max_mqueue_len and set force_shutdown.enable = false, or enable durable_sessions,";
             monitor.warn(
                     Kind.BROKER_DROPS,
-                    degraded && !subscription.readsBrokerQueues(),
+                    degraded && !monitor.readsBrokerQueues(subscription),
                     String.format(
                             Locale.ROOT,
                             "%s dropped %d messages%s (counted over all its clients), probably at its limit %s",

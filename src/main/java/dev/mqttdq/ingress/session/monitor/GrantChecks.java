@@ -20,19 +20,31 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     /** With only its queue limit raised, EMQX loses the whole session instead of the excess. */
     private static final String EMQX_CAVEAT = ". With EMQX, also set force_shutdown.enable = false";
 
-    /** @param sessionExpected whether the broker had a session for this client ID */
-    public void connected(Connack connack, boolean sessionExpected) {
+    /**
+     * @param sessionExpected whether the broker had a session for this client ID
+     * @param afterBan whether the broker seems to have banned it since its last connection
+     */
+    public void connected(Connack connack, boolean sessionExpected, boolean afterBan) {
         monitor.clear(Kind.CREDENTIALS_REFUSED);
         monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
         BrokerSettings source = subscription.source();
         boolean sessionLost = sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent();
-        if (sessionLost && subscription.readsBrokerQueues()) {
+        if (sessionLost && monitor.readsBrokerQueues(subscription)) {
             monitor.warn(
                     Kind.SESSION_LOST,
                     false,
                     "%s no longer has the session '%s'; a durable queue of the broker keeps its messages nevertheless"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
-                    "No action is needed if EMQX has mq.enable = true, and the queue is not a last-value queue");
+                    "No action is needed unless it is a last-value queue");
+        } else if (sessionLost && afterBan) {
+            monitor.countLostSession();
+            monitor.warn(
+                    Kind.SESSION_LOST,
+                    true,
+                    "%s no longer has the session '%s', probably because it banned the client, so its messages are lost"
+                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
+                    "Set " + source.key()
+                            + ".max_connects_per_minute below the broker's limit (EMQX: flapping_detect)");
         } else if (sessionLost) {
             monitor.countLostSession();
             monitor.warn(

@@ -1,11 +1,14 @@
 package dev.mqttdq.ingress.session.monitor;
 
+import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.TopicFilter;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -69,6 +72,7 @@ public final class SourceMonitor {
     private final Map<Kind, RepeatedWarning> eventWarnings = new EnumMap<>(Kind.class);
     private final RepeatedWarning batchWarnings;
     private final RepeatedWarning echoWarnings;
+    private final Set<TopicFilter> provenQueues = new HashSet<>();
     private long sessionsLost;
     private long brokerDrops;
     private long echoes;
@@ -113,6 +117,20 @@ public final class SourceMonitor {
                 name,
                 Printable.of(topic),
                 RepeatedWarning.suppressed(suppressed)));
+    }
+
+    /** Whether all filters are known to read queues of the broker, which keep their messages outside the session. */
+    public synchronized boolean readsBrokerQueues(LocalSubscription subscription) {
+        return !provenQueues.isEmpty() && provenQueues.containsAll(subscription.filters());
+    }
+
+    /** A message has shown that a filter reads such a queue. Reports of a loss that preceded it were then mistaken. */
+    public synchronized void brokerQueueProven(TopicFilter filter, LocalSubscription subscription) {
+        provenQueues.retainAll(subscription.filters());
+        if (provenQueues.add(filter) && readsBrokerQueues(subscription)) {
+            List.of(Kind.SESSION_LOST, Kind.BROKER_DROPS, Kind.BROKER_QUEUE_FULL)
+                    .forEach(this::clear);
+        }
     }
 
     synchronized void countLostSession() {

@@ -143,12 +143,6 @@ public record LocalSubscription(
                 : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));
     }
 
-    /** Whether all its filters name queues of the broker, which keep their messages outside the session. */
-    public boolean readsBrokerQueues() {
-        List<TopicFilter> all = wanted.filter().all();
-        return !all.isEmpty() && all.stream().allMatch(filter -> TopicFilter.isBrokerQueue(filter.value()));
-    }
-
     /** Falls back to an existing session whose client ID contains this part, if this client ID has none. */
     public LocalSubscription orKnownBy(String part, SessionStore sessions) {
         return sessions.knownBy(part, clientId, source.server())

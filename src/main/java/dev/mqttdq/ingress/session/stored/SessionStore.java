@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -64,6 +65,9 @@ public final class SessionStore {
 
     /** The session that owns the only connection of a remote that allows just one, by the remote's key and server. */
     private final StoredProperties exclusive;
+
+    /** Not stored, because another broker may have the address after a restart. */
+    private final Set<String> serversKeepingBacklog = ConcurrentHashMap.newKeySet();
 
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private volatile Function<LocalSubscription, TopicMove> moves = any -> TopicMove.NONE;
@@ -131,6 +135,29 @@ public final class SessionStore {
 
     public boolean mayUnsubscribe() {
         return mayUnsubscribe.getAsBoolean();
+    }
+
+    /** Whether a server is known to deliver the backlog of a filter after its UNSUBSCRIBE. */
+    public boolean keepsBacklog(String server) {
+        return serversKeepingBacklog.contains(server);
+    }
+
+    public void setKeepsBacklog(String server, boolean keeps) {
+        if (keeps) {
+            serversKeepingBacklog.add(server);
+        } else {
+            serversKeepingBacklog.remove(server);
+        }
+    }
+
+    /** Whether another session is in one of this session's share groups. */
+    public synchronized boolean sharesGroup(LocalSubscription subscription) {
+        List<String> own = filters(subscription.clientId());
+        return entries.names().stream()
+                .filter(key -> !key.equals(subscription.clientId()))
+                .filter(key -> isAt(subscription.source().server(), lines(key)))
+                .flatMap(key -> filters(key).stream())
+                .anyMatch(filter -> filter.startsWith("$share/") && own.contains(filter));
     }
 
     /** Protects the sessions of a former node name. Call it before any session is used. */
@@ -321,7 +348,7 @@ public final class SessionStore {
     /**
      * The filters that the broker has granted to this session for the configured QoS, and that need no new SUBSCRIBE.
      */
-    synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
+    public synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
         List<String> lines = exists(subscription) ? lines(subscription.clientId()) : List.of();
         return subscription.filters().stream()
                 .filter(filter -> lines.contains(confirmedLine(subscription, filter)))

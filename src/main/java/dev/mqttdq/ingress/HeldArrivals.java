@@ -1,0 +1,88 @@
+package dev.mqttdq.ingress;
+
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.store.StorageException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the messages of a session to the {@link CommitWindow}, or holds them while older ones arrive from a previous
+ * session. They stay unacknowledged, and count against the receive budget. Thread-safe.
+ */
+final class HeldArrivals {
+
+    private record Read(List<Arrival> arrivals, long bytes, int packets) {}
+
+    private final CommitWindow window;
+    private final List<Read> held = new ArrayList<>();
+    private @Nullable Predicate<String> trigger;
+    private boolean abandoned;
+
+    HeldArrivals(CommitWindow window) {
+        this.window = window;
+    }
+
+    synchronized void holdFrom(Predicate<String> topics) {
+        trigger = topics;
+    }
+
+    /** See {@link CommitWindow#add}. */
+    synchronized void add(List<Arrival> arrivals, long bytes, int packets) {
+        if (abandoned) {
+            storeOnlyQos0(arrivals);
+        } else if (mustHold(arrivals)) {
+            held.add(new Read(arrivals, bytes, packets));
+        } else {
+            window.add(arrivals, bytes, packets);
+        }
+    }
+
+    private boolean mustHold(List<Arrival> arrivals) {
+        Predicate<String> topics = trigger;
+        if (topics == null || arrivals.isEmpty()) {
+            return false;
+        }
+        return isHolding()
+                || arrivals.stream()
+                        .anyMatch(arrival -> topics.test(arrival.message().topic()));
+    }
+
+    synchronized boolean isHolding() {
+        return !held.isEmpty();
+    }
+
+    synchronized void release() {
+        trigger = null;
+        held.forEach(read -> window.add(read.arrivals, read.bytes, read.packets));
+        held.clear();
+    }
+
+    /** Ends a hold because the flow stops. The broker redelivers QoS 1 and 2 messages, so only QoS 0 is stored. */
+    synchronized void abandon() {
+        abandoned = trigger != null;
+        held.forEach(read -> storeOnlyQos0(read.arrivals));
+        held.clear();
+    }
+
+    synchronized boolean isAbandoned() {
+        return abandoned;
+    }
+
+    private void storeOnlyQos0(List<Arrival> arrivals) {
+        List<Arrival> stored = new ArrayList<>();
+        StorageException stopping = new StorageException(StorageException.Kind.CLOSED, "the session is stopping");
+        for (Arrival arrival : arrivals) {
+            if (arrival.message().qos() == Qos.AT_MOST_ONCE) {
+                stored.add(arrival);
+            } else {
+                arrival.failed(stopping);
+            }
+        }
+        window.add(
+                stored,
+                stored.stream().mapToLong(arrival -> arrival.message().weight()).sum(),
+                0);
+    }
+}

@@ -1,0 +1,274 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Decides when a session has received the backlog that its broker held. MQTT does not mark the end of a backlog, so
+ * that takes a broker that responds but sends nothing or, with steady traffic, a long time of reading. The time of
+ * reading adds up over connections. Belongs to the session's loop.
+ */
+public final class CatchUp {
+
+    private static final Logger log = LoggerFactory.getLogger(CatchUp.class);
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration FIRST_POLL = Duration.ofMillis(1);
+
+    /** The silence before a ping, and again after its response. */
+    private static final int QUIET_SECONDS = 5;
+
+    private static final int PING_IGNORED_SECONDS = 20;
+    private static final int MAX_READING_SECONDS = 600;
+
+    /** Enough if the traffic is light, and something else suggests that the backlog was short. */
+    private static final int SHORT_READING_SECONDS = 30;
+
+    /** Messages per second from which a broker may be sending a backlog. */
+    private static final int BACKLOG_RATE = 1_000;
+
+    /** Steady traffic spoils some probes, and a backlog nearly all. */
+    private static final int SECONDS_PER_EMPTY_PROBE = 4;
+
+    private static final int EMPTY_PROBES_FOR_LIKELY = 3;
+
+    /** After a QoS 2 message, the broker needs a second round trip before it may send the next. */
+    private static final int PINGS_PER_PROBE = 2;
+
+    private final LocalSubscription subscription;
+    private final SessionContext context;
+    private final Intake intake;
+    private final EventLoop loop;
+    private final long createdAtNanos;
+
+    /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
+    private boolean expectsShortBacklog;
+
+    private long lastArrivals;
+    private int interruptedSeconds;
+    private int quietSeconds;
+    private long responsesBeforePing;
+    private int unsubacks;
+    private int quietSecondsAfterResponse;
+    private int readingSeconds;
+    private int lightSeconds;
+    private int emptyProbes;
+    private boolean probing;
+
+    public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
+        this.subscription = subscription;
+        this.context = context;
+        this.intake = intake;
+        loop = context.runtime().loop();
+        createdAtNanos = loop.nanoTime();
+        expectsShortBacklog = subscription.source().isLocal() && context.move().isFromReload();
+    }
+
+    /**
+     * Waits until the session can unsubscribe without loss. The broker may discard the backlog of a filter at that
+     * moment (MQTT 5.0 section 3.10.4). Call it once a round, when all new subscriptions are in place.
+     */
+    void beforeUnsubscribe(Round round, Runnable done) {
+        quietSeconds = 0;
+        probing = false;
+        lastArrivals = intake.arrivals();
+        // An outage since the reload has let the backlog grow.
+        expectsShortBacklog &= loop.nanoTime() - createdAtNanos < QUIET_SECONDS * SECOND.toNanos();
+        // mosquitto identifies itself a few round trips after the first SUBACK.
+        long firstSampleNanos = loop.nanoTime() + SECOND.toNanos() / 2;
+        poll(
+                round,
+                FIRST_POLL,
+                () -> hasNothingToLose(round) || loop.nanoTime() - firstSampleNanos >= 0,
+                () -> sampleEachSecond(round, done));
+    }
+
+    private boolean hasNothingToLose(Round round) {
+        return !round.connack().sessionPresent()
+                || context.store().keepsBacklog(subscription.source().server());
+    }
+
+    private void sampleEachSecond(Round round, Runnable done) {
+        if (!context.move().awaited().isEmpty()) {
+            restart();
+        } else if (hasNothingToLose(round) || sample(round.connection())) {
+            done.run();
+            return;
+        } else if (!probing && intake.isIdle()) {
+            probing = true;
+            probe(round, intake.arrivals(), PINGS_PER_PROBE);
+        }
+        round.schedule(SECOND, () -> sampleEachSecond(round, done));
+    }
+
+    /** A probe is empty if the broker has all acknowledgements, and answers the pings without sending a message. */
+    private void probe(Round round, long arrivalsBefore, int pingsLeft) {
+        if (intake.arrivals() != arrivalsBefore || !intake.isIdle()) {
+            probing = false;
+        } else if (pingsLeft == 0) {
+            probing = false;
+            emptyProbes++;
+        } else {
+            long responses = round.connection().pingResponses();
+            round.connection().ping();
+            poll(
+                    round,
+                    FIRST_POLL,
+                    () -> round.connection().pingResponses() > responses,
+                    () -> probe(round, arrivalsBefore, pingsLeft - 1));
+        }
+    }
+
+    private static void poll(Round round, Duration delay, BooleanSupplier condition, Runnable then) {
+        if (condition.getAsBoolean()) {
+            then.run();
+            return;
+        }
+        Duration next = Duration.ofNanos(Math.min(SECOND.toNanos(), delay.toNanos() * 5 / 4));
+        round.schedule(delay, () -> poll(round, next, condition, then));
+    }
+
+    /** Whether the backlog has probably arrived. That is no reason to unsubscribe. */
+    boolean isLikely() {
+        return emptyProbes >= EMPTY_PROBES_FOR_LIKELY;
+    }
+
+    boolean isTakingLong() {
+        return readingSeconds >= SHORT_READING_SECONDS;
+    }
+
+    /** Starts over, because the backlog that matters is still growing. */
+    public void restart() {
+        lastArrivals = intake.arrivals();
+        quietSeconds = 0;
+        readingSeconds = 0;
+        lightSeconds = 0;
+        emptyProbes = 0;
+    }
+
+    /** Replaces {@link #sample} for a second in which the session cannot receive. */
+    public void interrupted() {
+        lastArrivals = intake.arrivals();
+        quietSeconds = 0;
+        expectsShortBacklog &= ++interruptedSeconds < QUIET_SECONDS;
+    }
+
+    /** Returns whether the session has caught up. Call it once a second. */
+    public boolean sample(SubscribingConnection connection) {
+        if (context.budget().isShut() || intake.isHolding()) {
+            interrupted();
+            return false;
+        }
+        long arrived = intake.arrivals() - lastArrivals;
+        lastArrivals += arrived;
+        if (arrived == 0 && intake.isIdle()) {
+            return staysSilent(connection);
+        }
+        countReading(arrived, connection);
+        return hasReadLongEnough();
+    }
+
+    /** Silence alone could be a hung broker or a stalled link, so it must continue after the response to a ping. */
+    private boolean staysSilent(SubscribingConnection connection) {
+        quietSeconds++;
+        if (quietSeconds == QUIET_SECONDS) {
+            responsesBeforePing = responses(connection);
+            connection.ping();
+        } else if (quietSeconds == PING_IGNORED_SECONDS) {
+            connection.unsubscribe(
+                    List.of(SubscribingConnection.UNUSED_FILTER), any -> loop.execute(() -> unsubacks++));
+        }
+        boolean responded = quietSeconds > QUIET_SECONDS && responses(connection) > responsesBeforePing;
+        quietSecondsAfterResponse = responded ? quietSecondsAfterResponse + 1 : 0;
+        return quietSecondsAfterResponse >= QUIET_SECONDS;
+    }
+
+    private long responses(SubscribingConnection connection) {
+        return connection.pingResponses() + unsubacks;
+    }
+
+    /** Short gaps belong to steady traffic. A stall, or waiting for the disk, is no progress. */
+    private void countReading(long arrived, SubscribingConnection connection) {
+        int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
+        boolean stalled = quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0;
+        quietSeconds = 0;
+        if (stalled) {
+            expectsShortBacklog = false;
+            seconds = 1;
+        }
+        if (arrived > 0) {
+            readingSeconds += seconds;
+            lightSeconds += seconds;
+        } else if (deliversToOtherBridges(connection)) {
+            readingSeconds++;
+        }
+        if (stalled || arrived >= BACKLOG_RATE) {
+            lightSeconds = 0;
+            emptyProbes = 0;
+        }
+    }
+
+    /** A shared session is never idle while another of its bridges has traffic. */
+    private boolean deliversToOtherBridges(SubscribingConnection connection) {
+        return context.budget().held() == 0
+                && !connection.isCaughtUp()
+                && connection.blockedBy().isEmpty();
+    }
+
+    private boolean hasReadLongEnough() {
+        boolean oftenEmpty = emptyProbes * SECONDS_PER_EMPTY_PROBE >= lightSeconds;
+        boolean keepsUp = lightSeconds >= SHORT_READING_SECONDS && (expectsShortBacklog || oftenEmpty);
+        if (!keepsUp && readingSeconds < MAX_READING_SECONDS) {
+            return false;
+        }
+        log.atLevel(keepsUp ? Level.INFO : Level.WARN)
+                .log(
+                        "{}: stopped waiting for the backlog at {} after {} s of continuous traffic; any messages that"
+                                + " remain there from before the change may be lost",
+                        subscription.bridge(),
+                        subscription.source().displayName(),
+                        readingSeconds);
+        return true;
+    }
+
+    /**
+     * Waits until a session without subscriptions is empty. No steady traffic can arrive, so a short silence is enough:
+     * from before a second or later request until shortly after its response.
+     *
+     * @param request sends a request, and runs its argument on success
+     */
+    void afterUnsubscribe(Round round, Consumer<Runnable> request, Runnable done) {
+        long sentAtNanos = loop.nanoTime();
+        request.accept(() -> {
+            long roundTripNanos = loop.nanoTime() - sentAtNanos;
+            round.schedule(SECOND, () -> confirmEmpty(round, request, roundTripNanos, done));
+        });
+    }
+
+    private void confirmEmpty(Round round, Consumer<Runnable> request, long fastestNanos, Runnable done) {
+        long arrivalsBefore = intake.arrivals();
+        boolean idleBefore = intake.isIdle();
+        long sentAtNanos = loop.nanoTime();
+        request.accept(() -> {
+            long roundTripNanos = Math.min(fastestNanos, loop.nanoTime() - sentAtNanos);
+            // This covers the second round trip of QoS 2.
+            Duration silence = Duration.ofNanos(Math.max(SECOND.toNanos(), roundTripNanos * 3 / 2));
+            round.schedule(silence, () -> {
+                boolean quiet = intake.arrivals() == arrivalsBefore && idleBefore && intake.isIdle();
+                // A flow that is stopping reads nothing, so its silence says nothing about the backlog.
+                if (quiet && !context.budget().isShut()) {
+                    done.run();
+                } else {
+                    confirmEmpty(round, request, roundTripNanos, done);
+                }
+            });
+        });
+    }
+}

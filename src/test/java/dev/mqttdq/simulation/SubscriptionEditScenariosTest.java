@@ -1,0 +1,323 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.simulation.ModelBroker.Queueing;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An edit must not send a topic to a remote that it excludes, nor lose one that both configurations send. */
+@Tag("slow")
+@Tag("simulation")
+class SubscriptionEditScenariosTest {
+
+    private static final String WHOLE = bridge("one", "a/#");
+    private static final String EAST = bridge("one", "a/east/#");
+    private static final String SPLIT = EAST + bridge("two", "a/west/#");
+    private static final String MERGED = WHOLE + "bridges.one.renamed_from = two\n";
+    private static final String NEW_PREFIX = WHOLE + "local.clientid_prefix = new-\n";
+    private static final String EXCLUSION = "bridges.one.exclude_topic = \"a/west/#\"\n";
+    private static final String VAULT = """
+            remotes.vault = ${remotes.cloud} { username = vault }
+            bridges.vault { remote = vault, filter_topic = "a/west/#", remote_topic = "vault/${topic}" }
+            """;
+
+    private final List<String> published = new ArrayList<>();
+    private ScriptedSite site;
+
+    record Edit(String before, String after) {}
+
+    private static String bridge(String name, String filter) {
+        return "bridges.%s { remote = cloud, filter_topic = \"%s\", remote_topic = \"${topic}\" }%n"
+                .formatted(name, filter);
+    }
+
+    static Stream<Named<Edit>> edits() {
+        return Stream.of(
+                Named.of("widen", new Edit(bridge("one", "a/+/x"), WHOLE)),
+                Named.of("narrow", new Edit(WHOLE, bridge("one", "a/+/x"))),
+                Named.of("split", new Edit(WHOLE, SPLIT)),
+                Named.of("merge", new Edit(SPLIT, MERGED)),
+                Named.of("prefix", new Edit(WHOLE, NEW_PREFIX)));
+    }
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+        site.local.maxInflight = 5;
+        site.local.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void theBacklogArrivesInOrderAndDuplicatesEndDespiteSteadyTraffic(Edit edit) {
+        restartWithBacklog(edit, 1);
+        trickle(40, 1);
+        assertNoMoreDuplicates();
+        assertDeliveredInOrder("east", "west");
+        assertThat(site.bridge("one").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void mosquittoNeedsNoWait(Edit edit) {
+        useMosquitto();
+        restartWithBacklog(edit, 1);
+        trickle(2, 1);
+        assertNoMoreDuplicates();
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aBacklogOnASlowLinkIsNotMistakenForSteadyTraffic(int qos) {
+        site.uplink = new Link(site.scheduler, site.cloud, ofMillis(300));
+        site.cloud.maxInflight = 1;
+        site.cloud.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
+        String down = "bridges.one { source = cloud, remote = local }";
+        site.start(EAST + down);
+        IntStream.range(0, 200)
+                .forEach(i -> site.cloud.model.route(Publication.of("a/east/x", "n" + i, qos, false), null));
+        site.reload(WHOLE + down);
+        site.run(Duration.ofMinutes(6));
+        assertThat(new HashSet<>(site.local.values("a/#"))).hasSize(200);
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+    }
+
+    @Test
+    void theWaitEndsAtABrokerThatIgnoresPings() {
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public boolean answersPing() {
+                return false;
+            }
+        });
+        restartWithBacklog(new Edit(WHOLE, NEW_PREFIX), 1);
+        site.run(Duration.ofMinutes(12));
+        assertThat(site.local.clientIds()).containsExactly("new-one");
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aRemovedBridgeStoresTheBacklogOfItsSession() {
+        restartWithBacklog(new Edit(SPLIT, EAST), 1);
+        site.run();
+        site.reload(SPLIT);
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aFilterWhoseTopicsAreNoLongerWantedIsRemovedAtOnce() {
+        site.start(WHOLE);
+        site.reload(bridge("one", "b/#"));
+        assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/#");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMergeKeepsQueuedQos0Messages(boolean interrupted) {
+        useMosquitto();
+        site.local.model.queueing.add(Queueing.QUEUES_QOS_0);
+        restartWithBacklog(new Edit(SPLIT, MERGED), 0);
+        site.run(ofMillis(500));
+        trickle(1, 0);
+        if (interrupted) {
+            site.stop();
+            site.begin(MERGED);
+        }
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aRestartDuringAHandoverKeepsTheOrder() {
+        site.local.maxInflight = 1;
+        restartWithBacklog(new Edit(WHOLE, NEW_PREFIX), 1);
+        site.runUntil(() -> site.bridge("one").counts().enqueue() > 0);
+        publish(5, 1);
+        site.run(ofMillis(10));
+        site.stop();
+        site.begin(NEW_PREFIX);
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aMergeKeepsLiveQos0Messages() {
+        useMosquitto();
+        site.start(SPLIT);
+        site.reload(MERGED);
+        trickle(5, 0);
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void bridgesWithAnExactClientIdMerge() {
+        String one = "remotes.cloud.clientid = site\nbridges.one { source = cloud, remote = local }\n";
+        site.cloud.maxInflight = 5;
+        site.cloud.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
+        site.start(SPLIT + one + "bridges.two { source = cloud, remote = local }");
+        site.stop();
+        List<String> backlog = IntStream.range(0, 200).mapToObj(i -> "n" + i).toList();
+        backlog.forEach(value -> site.cloud.publish("a/west/x", value));
+        site.start(MERGED + one);
+        assertThat(site.local.values("a/west/x")).isEqualTo(backlog);
+        assertThat(site.cloud.filtersOf("site")).contains("a/#").doesNotContain("a/east/#", "a/west/#");
+    }
+
+    @Test
+    void thePrefixChangesAtABrokerThatRefusesASecondConnection() {
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                boolean taken =
+                        connection.broker.sessions.values().stream().anyMatch(session -> session.connection != null);
+                return taken ? Verdict.reject(0x97) : Verdict.ACCEPT;
+            }
+        });
+        restartWithBacklog(new Edit(WHOLE, NEW_PREFIX), 1);
+        trickle(5, 1);
+        assertDeliveredInOrder("east", "west");
+        assertThat(site.local.clientIds()).containsExactly("new-one");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "remotes.vault { server = \"127.0.0.1:1\", username = \"\" }"})
+    void anExclusionAppliesAtOnceIfItsTopicsGoToAnotherRemote(String otherServer) {
+        restartWithBacklog(new Edit(WHOLE, WHOLE + EXCLUSION + VAULT + otherServer), 1);
+        trickle(5, 1);
+        assertDeliveredInOrder("east");
+        assertThat(site.cloud.values("a/west/#")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void twoEditsMoveTopicsToAnotherRemoteWithoutLossOrLeak(boolean byExclusion, boolean whileStopped) {
+        String narrowed = (byExclusion ? WHOLE + EXCLUSION : EAST) + VAULT;
+        site.start(WHOLE);
+        assertThat(site.plan(narrowed)).singleElement().asString().contains("first add bridge vault");
+        site.reload(WHOLE + VAULT);
+        assertThat(site.plan(narrowed)).isEmpty();
+        if (whileStopped) {
+            site.stop();
+            publish(200, 1);
+            site.begin(narrowed);
+        } else {
+            site.reload(narrowed);
+        }
+        trickle(5, 1);
+        assertDeliveredInOrder("east");
+        assertThat(site.cloud.values("a/west/#")).isEmpty();
+        assertThat(site.cloud.values("vault/#")).isEqualTo(published);
+    }
+
+    @Test
+    void aFilterThatMovesToAnotherRemoteEndsWhenItsSuccessorHasSubscribed() {
+        site.start(WHOLE);
+        site.reload(EAST + VAULT);
+        site.run(ofSeconds(1));
+        trickle(5, 1);
+        assertThat(site.cloud.values("a/west/#")).isEmpty();
+    }
+
+    @Test
+    void aBridgeThatIsAddedLaterDoesNotReviveRemovedTopics() {
+        site.start(WHOLE);
+        site.reload(EAST);
+        site.reload(EAST + VAULT);
+        trickle(5, 1);
+        assertThat(site.cloud.values("a/west/#")).isEmpty();
+    }
+
+    @Test
+    void anExclusionMovesBetweenQueuesOfTheBroker() {
+        EmqxPolicy emqx = EmqxPolicy.addTo(site.local.model, site.scheduler);
+        emqx.queuesEnabled = true;
+        emqx.createsLastValueQueues = false;
+        String queue = bridge("one", "$queue/all/a/#");
+        restartWithBacklog(new Edit(queue, queue + EXCLUSION + bridge("two", "$queue/west/a/west/#")), 1);
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void thePlanNamesAQueueOfTheBrokerThatIsLeftBehind() {
+        site.start(bridge("one", "$queue/all/a/#"));
+        assertThat(site.plan(bridge("one", "$queue/east/a/east/#")))
+                .singleElement()
+                .asString()
+                .contains("$queue/all");
+        assertThat(site.plan("")).singleElement().asString().contains("$queue/all");
+        assertThat(site.plan(bridge("two", "$queue/all"))).isEmpty();
+    }
+
+    private void useMosquitto() {
+        site.local.model.queueing.clear();
+        site.local.identifyAsMosquitto();
+    }
+
+    private void restartWithBacklog(Edit edit, int qos) {
+        site.start(edit.before);
+        site.stop();
+        publish(200, qos);
+        site.begin(edit.after);
+    }
+
+    private void publish(int count, int qos) {
+        for (int i = 0; i < count; i++) {
+            String value = "n" + published.size();
+            published.add(value);
+            site.local.model.route(Publication.of("a/east/x", value, qos, false), null);
+            site.local.model.route(Publication.of("a/west/x", value, qos, false), null);
+        }
+    }
+
+    private void trickle(int seconds, int qos) {
+        for (int i = 0; i < seconds * 10; i++) {
+            publish(1, qos);
+            site.run(ofMillis(103));
+        }
+    }
+
+    private void assertNoMoreDuplicates() {
+        site.local.publish("a/west/x", "once");
+        site.run();
+        assertThat(site.cloud.values("a/west/x")).containsOnlyOnce("once");
+    }
+
+    /** Two bridges keep no order between them, so after a split only completeness counts. */
+    private void assertDeliveredInOrder(String... sides) {
+        site.run();
+        for (String side : sides) {
+            List<String> first = site.cloud.values("a/" + side + "/x").stream()
+                    .filter(published::contains)
+                    .distinct()
+                    .toList();
+            assertThat(first.size()).as(side).isEqualTo(published.size());
+            if (side.equals("east") || !site.local.clientIds().contains("mqtt-dq-two")) {
+                assertThat(first).as(side).isEqualTo(published);
+            }
+        }
+    }
+}
