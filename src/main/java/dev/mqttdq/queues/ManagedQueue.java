@@ -266,6 +266,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                         whyNotRunning(),
                         commonSettings.problem(),
                         running == null ? null : running.outcomeProblem(),
+                        running == null ? null : running.deadLetterProblem(),
                         isPaused()),
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);

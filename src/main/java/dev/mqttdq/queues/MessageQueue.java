@@ -319,6 +319,19 @@ final class MessageQueue implements Running, QueueOperations {
         return stored().messages() + (writer == null ? 0 : writer.buffered());
     }
 
+    /** Null unless its dead letters cannot be stored, which holds up their messages. */
+    @Nullable
+    String deadLetterProblem() {
+        CompletableFuture<PartitionQueue> opening = deadLetterStore;
+        if (opening == null || !opening.isDone() || opening.isCompletedExceptionally()) {
+            return null;
+        }
+        PartitionSnapshot letters = opening.join().snapshot();
+        return letters.broken()
+                ? "failed messages and their groups wait, because dead letters cannot be stored: " + letters.problem()
+                : null;
+    }
+
     @Nullable
     String outcomeProblem() {
         OutcomeWriter writer = outcomes;
@@ -397,7 +410,7 @@ final class MessageQueue implements Running, QueueOperations {
 
     /** Completes when another queue's outcomes are stored, or fails if this queue cannot store now. Thread-safe. */
     CompletableFuture<Void> putOutcomes(List<BridgeMessage> records) {
-        return OutcomeWriter.append(store, records, intake::keyOrNone);
+        return OutcomeWriter.append(store, records);
     }
 
     /** Completes when the message is stored. */

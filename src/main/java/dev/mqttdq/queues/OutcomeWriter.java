@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +44,7 @@ final class OutcomeWriter {
     private final OutcomeEncoder encoder;
     private final OutcomeBuffer buffer;
     private final RepeatedWarning skipped;
+    private boolean reportedUnset;
 
     /** Starts writing. Any thread may call it. */
     OutcomeWriter(
@@ -62,9 +62,11 @@ final class OutcomeWriter {
         poll();
     }
 
-    /** Appends one batch, or fails if the store cannot write now. Thread-safe. */
-    static CompletableFuture<Void> append(
-            PartitionQueue target, List<BridgeMessage> outcomes, Function<BridgeMessage, @Nullable String> keys) {
+    /**
+     * Appends one batch, or fails if the store cannot write now. Outcomes have no key, so that none replaces another in
+     * a last-value queue. Thread-safe.
+     */
+    static CompletableFuture<Void> append(PartitionQueue target, List<BridgeMessage> outcomes) {
         PartitionSnapshot state = target.snapshot();
         if (state.broken()) {
             return failure(state.waitsAtLimit() ? "it is full" : String.valueOf(state.problem()));
@@ -74,7 +76,7 @@ final class OutcomeWriter {
         for (BridgeMessage outcome : outcomes) {
             CompletableFuture<Void> write = new CompletableFuture<>();
             writes.add(write);
-            appends.add(new Append(outcome, keys.apply(outcome), AppendListener.of(write)));
+            appends.add(new Append(outcome, null, AppendListener.of(write)));
         }
         target.append(appends);
         target.admitPending();
@@ -116,9 +118,7 @@ final class OutcomeWriter {
 
     private CompletableFuture<Void> writeToBuffer(List<BridgeMessage> outcomes) {
         return buffer.open()
-                .thenComposeAsync(
-                        target -> failIfBroken(append(target, outcomes, outcome -> null), target::snapshot),
-                        loop::execute);
+                .thenComposeAsync(target -> failIfBroken(append(target, outcomes), target::snapshot), loop::execute);
     }
 
     private CompletableFuture<Void> failIfBroken(CompletableFuture<Void> write, Supplier<PartitionSnapshot> target) {
@@ -135,6 +135,13 @@ final class OutcomeWriter {
     private CompletableFuture<Void> forward(List<BridgeMessage> outcomes) {
         String name = targetName();
         if (name == null) {
+            if (!reportedUnset) {
+                reportedUnset = true;
+                log.warn(
+                        "Queue {}: {} outcomes stay on disk until outcome_queue is set again",
+                        managed.name(),
+                        buffer.size());
+            }
             return failure("outcome_queue is not set");
         }
         Optional<String> mistake = mistake();

@@ -67,14 +67,4 @@ final class QueueIntake {
                 ? null
                 : now.expression().evaluate(message, now.publisher(), idPrefix + ids.incrementAndGet());
     }
-
-    /** For a message that must be stored even if it has no key. It is then never replaced. */
-    @Nullable
-    String keyOrNone(BridgeMessage message) {
-        try {
-            return keyOf(message);
-        } catch (KeyEvaluationException e) {
-            return null;
-        }
-    }
 }

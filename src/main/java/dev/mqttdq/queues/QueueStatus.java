@@ -48,6 +48,7 @@ final class QueueStatus {
             @Nullable String notRunning,
             @Nullable String sourceProblem,
             @Nullable String outcomeProblem,
+            @Nullable String deadLetterProblem,
             boolean paused) {}
 
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
@@ -146,7 +147,8 @@ final class QueueStatus {
             found.add(Kind.FULL.with(
                     "the queue is full and when_full is wait, so publishers wait; add consumers, or raise its limits"));
         } else {
-            add(found, Kind.STORAGE, queue.stored().problem());
+            String ofBacklog = queue.stored().problem();
+            add(found, Kind.STORAGE, ofBacklog == null ? queue.deadLetterProblem() : ofBacklog);
         }
         add(found, Kind.SOURCE, queue.sourceProblem());
         add(found, Kind.SOURCE, queue.session().problemOrWarning());

@@ -10,7 +10,7 @@ abstract class DeviceQueueScenario extends WorkQueueScenario {
 
     static final String DEVICES = "consumers = devices";
 
-    static final String RESULTS = "queues.declare.results { topic_filter = unused, is_lastvalue = false }\n";
+    static final String RESULTS = "queues.declare.results { topic_filter = unused }\n";
 
     /** The filter that every client may subscribe to. */
     String allowed = "$queue/#";

@@ -102,6 +102,46 @@ class DeviceScenariosTest extends DeviceQueueScenario {
     }
 
     @Test
+    void namesADeviceThatIgnoresAValueWhichKeepsBeingReplaced() {
+        start(DEVICES + ", is_lastvalue = true");
+        pump.ignores = any -> true;
+        pump.wake();
+        for (int update = 0; update < 4; update++) {
+            publish(1, 1);
+            site.run(ofSeconds(90));
+        }
+
+        assertThat(stats().problem()).contains("d/0", "deliveries in a row");
+    }
+
+    @Test
+    void aFailingDeviceIsNoProblemOnceItsCommandsAreGone() {
+        start(DEVICES + ", data_retention_period = 1m");
+        pump.ignores = any -> true;
+        publish(1, 1);
+        IntStream.range(0, 4).forEach(any -> pump.cycle(1, 4));
+        assertThat(stats().problem()).contains("d/0");
+
+        site.run(ofMinutes(1));
+        assertThat(stats().problem()).isNull();
+    }
+
+    @Test
+    void reportsADeadLetterThatAFullDiskHoldsUp() {
+        start(DEVICES + ", max_deliveries = 1");
+        pump.ignores = "0"::equals;
+        publish(2, 1);
+        site.disk.setFull(true);
+        pump.wake();
+        site.run();
+        assertThat(stats().problem()).contains("dead letters cannot be stored");
+
+        site.disk.setFull(false);
+        site.run();
+        assertThat(pump.received).containsExactly("1");
+    }
+
+    @Test
     void aDeadLinkCostsOneDelivery() {
         start(DEVICES + ", max_deliveries = 2");
         pump.keepAliveSeconds = 0;
@@ -255,7 +295,10 @@ class DeviceScenariosTest extends DeviceQueueScenario {
         site.run(ofSeconds(15));
         assertThat(findings()).contains("d/0", "pump-0-1", DEVICES);
         site.run(ofSeconds(60));
-        assertThat(stats().problem()).contains("d/0", DEVICES);
+        assertThat(findings()).contains("d/0", DEVICES, "longest job");
+        assertThat(stats().problem())
+                .as("two workers with a long job look the same")
+                .isNull();
         assertThat(pump.received).isEmpty();
 
         site.reload(queue(DEVICES));

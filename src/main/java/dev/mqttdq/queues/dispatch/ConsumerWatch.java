@@ -138,23 +138,22 @@ final class ConsumerWatch {
     }
 
     private void addStall(Consumer consumer, long stalledNanos, Map<QueueFinding.Kind, QueueFinding> found) {
-        // An absent device is normal. A newer connection shows that it is back, and waits behind its old one.
+        // A newer connection may be the same device, which waits behind its old one.
         boolean blocksSuccessor =
                 consumerType == null && stalledNanos > SUCCESSOR_LIMIT.toNanos() && consumers.hasSuccessor(consumer);
         if (stalledNanos > stallLimitNanos) {
-            found.computeIfAbsent(
-                    kindOfStall(consumer, blocksSuccessor), kind -> kind.with(describe(consumer, stallLimitNanos)));
+            found.computeIfAbsent(kindOfStall(consumer), kind -> kind.with(describe(consumer, stallLimitNanos)));
         } else if (blocksSuccessor) {
             found.computeIfAbsent(
                     QueueFinding.Kind.GROUP_STALLED, kind -> kind.with(describe(consumer, SUCCESSOR_LIMIT.toNanos())));
         }
     }
 
-    private QueueFinding.Kind kindOfStall(Consumer consumer, boolean blocksSuccessor) {
+    private QueueFinding.Kind kindOfStall(Consumer consumer) {
         if (consumer.group() == null || consumerType == MessageQueueSettings.ConsumerType.WORKERS) {
             return QueueFinding.Kind.STALLED;
         }
-        return blocksSuccessor ? QueueFinding.Kind.GROUP_FAILING : QueueFinding.Kind.GROUP_STALLED;
+        return QueueFinding.Kind.GROUP_STALLED;
     }
 
     private String describe(Consumer consumer, long limitNanos) {
@@ -166,6 +165,6 @@ final class ConsumerWatch {
             return stall + "; " + advice;
         }
         return stall + ", so group " + Printable.of(group) + " waits; "
-                + (consumerType == null ? GroupProblems.DEVICE_ADVICE : advice);
+                + (consumerType == null ? GroupProblems.DEVICE_ADVICE + "; otherwise " + advice : advice);
     }
 }

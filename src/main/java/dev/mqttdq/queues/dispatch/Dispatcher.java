@@ -101,7 +101,7 @@ public final class Dispatcher {
         this.counters = counters;
         loop = context.loop();
         consumers = new Consumers(settings, store, context.random());
-        groupProblems = new GroupProblems(loop::nanoTime);
+        groupProblems = new GroupProblems(store, loop);
         redelivery = new Redelivery(settings, store, context, consumers, groupProblems, this::proceed);
         watch = new ConsumerWatch(loop, redelivery, consumers, groupProblems, counters, this::timedOut);
         watch.reconfigure(settings);
@@ -288,6 +288,9 @@ public final class Dispatcher {
 
     private void responded(Consumer consumer, Consumer.Sent sent, boolean consumed) {
         long now = loop.nanoTime();
+        if (consumed) {
+            groupProblems.acknowledged(sent.message().group);
+        }
         if (consumer.responded(sent, now)) {
             counters.inflight.decrementAndGet();
             if (consumed) {

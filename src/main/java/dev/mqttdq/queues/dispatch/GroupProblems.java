@@ -1,20 +1,23 @@
 package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueFinding.Kind;
+import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the groups whose own consumers keep failing one message, or keep displacing each other. Confined to the queue's
+ * Names the groups whose own consumers keep failing, or keep displacing each other. Confined to the queue's
  * loop.
  */
 final class GroupProblems {
@@ -25,6 +28,8 @@ final class GroupProblems {
     private static final int REPORTED_TAKEOVERS = 4;
     private static final int MAX_FAILURES = 32;
     private static final int MAX_NAMED_GROUPS = 5;
+    private static final int MAX_COUNTED_GROUPS = 10_000;
+    private static final Duration BACKLOG_CHECK = Duration.ofSeconds(10);
 
     /** After this time without another failure, the device counts as absent. */
     private static final Duration FAILURE_SHOWN = Duration.ofMinutes(10);
@@ -37,32 +42,48 @@ final class GroupProblems {
     /** @param streak the consecutive takeovers that suggest two live clients */
     record Takeover(String displacedClientId, long atNanos, int streak) {}
 
-    private record Failure(String group, long offset, Kind kind, String text, long untilNanos) {}
+    private record Failure(String group, Kind kind, String text, long untilNanos) {}
 
-    private final LongSupplier nanoTime;
+    private final PartitionQueue store;
+    private final TaskLoop loop;
+
+    /** Failures since each group's last acknowledgement. A message's own count ends when it is replaced or expires. */
+    private final Map<String, Integer> streaks = new LinkedHashMap<>();
 
     /** The latest first. */
     private final Deque<Failure> failures = new ArrayDeque<>(0);
 
     private @Nullable QueueFinding contested;
     private long contestedUntilNanos;
+    private long checkedAtNanos;
 
-    GroupProblems(LongSupplier nanoTime) {
-        this.nanoTime = nanoTime;
+    GroupProblems(PartitionQueue store, TaskLoop loop) {
+        this.store = store;
+        this.loop = loop;
+        checkedAtNanos = loop.nanoTime();
     }
 
-    /** Reports a message that has failed often enough. */
+    /** Reports a group that has failed often enough. */
     void failed(MessageQueueSettings settings, DeliveryState message, Kind kind, String cause) {
         String group = message.group;
-        if (group == null || message.failures < REPORTED_FAILURES) {
+        if (group == null) {
             return;
         }
-        String text = "group " + Printable.of(group) + " has failed one message " + message.failures + " times ("
-                + Printable.of(cause) + "); " + advice(settings);
-        settled(message.offset);
-        long until =
-                nanoTime.getAsLong() + FAILURE_SHOWN.plus(settings.ackTimeout()).toNanos();
-        failures.addFirst(new Failure(group, message.offset, kind, text, until));
+        int streak = streaks.merge(group, 1, Integer::sum);
+        if (streaks.size() > MAX_COUNTED_GROUPS) {
+            streaks.remove(streaks.keySet().iterator().next());
+        }
+        if (Math.max(streak, message.failures) < REPORTED_FAILURES) {
+            return;
+        }
+        String count = message.failures >= streak
+                ? "one message " + message.failures + " times"
+                : streak + " deliveries in a row";
+        String text = "group " + Printable.of(group) + " has failed " + count + " (" + Printable.of(cause) + "); "
+                + advice(settings);
+        failures.removeIf(failure -> failure.group.equals(group));
+        long until = loop.nanoTime() + FAILURE_SHOWN.plus(settings.ackTimeout()).toNanos();
+        failures.addFirst(new Failure(group, kind, text, until));
         if (failures.size() > MAX_FAILURES) {
             failures.removeLast();
         }
@@ -75,26 +96,32 @@ final class GroupProblems {
         if (settings.maxDeliveries() < 0) {
             return "check that client, or set max_deliveries so that the group continues";
         }
-        return "check that client; after " + settings.maxDeliveries()
-                + " failures the message is dead-lettered, and the group continues";
+        return "check that client; a message that fails " + settings.maxDeliveries()
+                + " times is dead-lettered, and the group continues";
     }
 
-    void settled(long offset) {
-        if (!failures.isEmpty()) {
-            failures.removeIf(failure -> failure.offset == offset);
+    void acknowledged(@Nullable String group) {
+        if (!streaks.isEmpty() || !failures.isEmpty()) {
+            streaks.remove(group);
+            failures.removeIf(failure -> failure.group.equals(group));
         }
     }
 
-    /** A group's next message shows that the store has dropped the failing one. */
-    void dispatching(DeliveryState message) {
-        if (!failures.isEmpty()) {
-            failures.removeIf(failure -> failure.group.equals(message.group) && failure.offset != message.offset);
-        }
+    /** The store drops and deletes waiting messages without the dispatcher. If it fails, the findings stay. */
+    private void withdrawWithoutBacklog(Failure failure) {
+        store.groups(new GroupQuery(failure.group, "", GroupQuery.Order.NAME, 1))
+                .thenAcceptAsync(
+                        first -> {
+                            if (first.stream().noneMatch(found -> found.group().equals(failure.group))) {
+                                failures.remove(failure);
+                            }
+                        },
+                        loop::execute);
     }
 
     /** One device that returns also displaces its old connection, but slowly, and never with an earlier client ID. */
     void displaced(String group, Consumer previous, Consumer next) {
-        long now = nanoTime.getAsLong();
+        long now = loop.nanoTime();
         Takeover last = previous.takeover;
         int streak = 1;
         if (last != null) {
@@ -114,8 +141,12 @@ final class GroupProblems {
     }
 
     void addFindings(Map<Kind, QueueFinding> found) {
-        long now = nanoTime.getAsLong();
+        long now = loop.nanoTime();
         failures.removeIf(failure -> now - failure.untilNanos >= 0);
+        if (now - checkedAtNanos >= BACKLOG_CHECK.toNanos()) {
+            checkedAtNanos = now;
+            List.copyOf(failures).forEach(this::withdrawWithoutBacklog);
+        }
 
         failures.stream()
                 .collect(Collectors.groupingBy(Failure::kind))

@@ -92,7 +92,7 @@ final class Redelivery {
             message = new DeliveryState(stored.offset(), context.sent().mayHaveDelivered(stored) ? 1 : 0);
         }
         message.group = settings.groupOf(stored.message().topic());
-        groupProblems.dispatching(message);
+
         return message;
     }
 
@@ -376,7 +376,7 @@ final class Redelivery {
 
     private void forget(long offset) {
         histories.remove(offset);
-        groupProblems.settled(offset);
+
         retries.remove(offset);
     }
 

@@ -107,14 +107,13 @@ final class RegistryFile {
         long latest = catalog.revision(key);
         byte[] document = catalog.read(key).orElse(null);
         Content content = document == null ? Content.NONE : read(key, document, configured, damages);
-        additions = catalog.read(additionsKey)
-                .map(added -> read(additionsKey, added, configured, damages))
-                .map(added -> List.copyOf(added.queues().values()))
-                .orElse(List.of());
+        additions = readQueues(additionsKey, configured, damages);
         revision = latest;
         known = document;
         stored = withAdditions(content);
-        reportStrandedAdditions(damages);
+        if (!isShared()) {
+            reportStranded(configured, damages);
+        }
         return stored;
     }
 
@@ -130,23 +129,43 @@ final class RegistryFile {
         return new Content(queues, main.options());
     }
 
-    /** An earlier release ignores the additions, and may have given the name of one to a new queue. */
-    private void reportStrandedAdditions(@Nullable List<String> damages) {
+    /**
+     * An earlier release ignores the additions, and may have given the name of one to a new queue. Such entries get a
+     * file of their own, so that they are reported until they are restored.
+     */
+    private void reportStranded(MessageQueuesSettings configured, @Nullable List<String> damages) {
+        String strandedKey = key + ".stranded";
+        List<QueueDefinition> saved = readQueues(strandedKey, configured, damages);
         Set<String> used = ids(stored.queues().values());
-        String stranded = additions.stream()
+        List<QueueDefinition> stranded = Stream.concat(saved.stream(), additions.stream())
+                .distinct()
                 .filter(queue -> !used.contains(queue.id()))
-                .map(queue -> queue.name() + " (ID " + queue.id() + ")")
-                .collect(Collectors.joining(", "));
+                .toList();
         if (stranded.isEmpty()) {
             return;
         }
-        String problem = "The queue registry has two queues with one name, so " + stranded
-                + " does not run. Its messages stay on disk. Stop the service, and copy its entry with another name to "
-                + catalog.locate(key) + " from ";
+        String names = stranded.stream()
+                .map(queue -> queue.name() + " (ID " + queue.id() + ")")
+                .collect(Collectors.joining(", "));
+        String problem = "The queue registry has two queues with one name, so " + names
+                + " does not run. Its messages stay on disk";
         if (damages == null) {
-            throw new StorageException(StorageException.Kind.CORRUPT, problem + catalog.locate(additionsKey));
+            throw new StorageException(
+                    StorageException.Kind.CORRUPT, problem + "; the service's status has the remedy");
         }
-        damages.add(problem + saveCopy(additionsKey, catalog.read(additionsKey).orElseThrow()));
+        if (!saved.containsAll(stranded)) {
+            catalog.write(strandedKey, encode(VERSION, null, stranded), Catalog.Durability.DURABLE);
+        }
+        damages.add(problem + ". Stop the service, and move its entry from " + catalog.locate(strandedKey) + " to "
+                + catalog.locate(key) + ", with another name");
+    }
+
+    private List<QueueDefinition> readQueues(
+            String file, MessageQueuesSettings configured, @Nullable List<String> damages) {
+        return catalog.read(file)
+                .map(document -> List.copyOf(
+                        read(file, document, configured, damages).queues().values()))
+                .orElse(List.of());
     }
 
     private static Set<String> ids(Collection<QueueDefinition> queues) {
@@ -182,9 +201,8 @@ final class RegistryFile {
                         StorageException.Kind.CORRUPT,
                         "cannot read " + catalog.locate(file) + ": " + String.join("; ", found));
             }
-            damages.add("The queue registry is damaged and was saved as " + saveCopy(file, document) + ": "
+            damages.add("The queue registry is damaged and was saved as " + quarantine(file, document) + ": "
                     + String.join("; ", found));
-            catalog.delete(file);
         }
         return new Content(queues, options);
     }
@@ -233,13 +251,14 @@ final class RegistryFile {
         }
     }
 
-    private String saveCopy(String file, byte[] damaged) {
+    private String quarantine(String file, byte[] damaged) {
         int number = 1;
         while (catalog.read(file + "." + number + ".damaged").isPresent()) {
             number++;
         }
         String aside = file + "." + number + ".damaged";
         catalog.write(aside, damaged, Catalog.Durability.DURABLE);
+        catalog.delete(file);
         return catalog.locate(aside);
     }
 

@@ -504,8 +504,13 @@ class QueueRegistryTest {
         assertThat(registry.warnings())
                 .singleElement()
                 .asString()
-                .contains("jobs (ID ", "does not run", "registry.json.added.1.damaged");
-        assertThat(directory.resolve("registry.json.added.1.damaged")).hasSameBinaryContentAs(fixture);
+                .contains("jobs (ID ", "does not run", "registry.json.stranded");
+        assertThat(open().warnings()).as("after a restart").isEqualTo(registry.warnings());
+
+        Files.writeString(
+                file(),
+                Files.readString(directory.resolve("registry.json.stranded")).replace("\"jobs\"", "\"old-jobs\""));
+        assertThat(open().warnings()).isEmpty();
     }
 
     private QueueRegistry withQueues(int count) {
