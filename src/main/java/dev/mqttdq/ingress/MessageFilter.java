@@ -134,7 +134,9 @@ final class MessageFilter {
         for (TopicFilter queue : List.copyOf(unprovenQueues)) {
             if (queue.delivers(topic) && !arrivesWithoutQueues(topic)) {
                 unprovenQueues.remove(queue);
-                monitor.brokerQueueProven(queue, subscription);
+                monitor.queueObserved(queue, true);
+            } else if (queue.deliversWithoutQueues(topic)) {
+                monitor.queueObserved(queue, false);
             }
         }
     }

@@ -10,16 +10,9 @@ public interface TopicMove {
 
     TopicMove NONE = new TopicMove() {};
 
-    /** Where other bridges send the topics that they take over. */
-    enum Destination {
-        NONE,
-        SAME_REMOTE,
-        OTHER_REMOTE
-    }
-
-    /** If the topics of an earlier filter have several destinations, another remote counts. */
-    default Destination destinationOf(TopicFilter earlier) {
-        return Destination.NONE;
+    /** Whether another bridge takes over topics of this earlier filter, and sends them to the same remote. */
+    default boolean movesWithinRemote(TopicFilter earlier) {
+        return false;
     }
 
     /**

@@ -319,7 +319,6 @@ class EmqxScenariosTest {
     void aLostSessionIsNoLossForAQueueOfTheBroker() {
         local.queuesEnabled = true;
         site.start(UP + "bridges.up.filter_topic = \"$queue/q/a/#\"");
-        trickle(1, Duration.ofSeconds(1), false);
         local.restart();
         site.run();
 
@@ -436,14 +435,13 @@ class EmqxScenariosTest {
     }
 
     @Test
-    void theFirstMessageFromAQueueWithdrawsTheReportOfALoss() {
-        local.queuesEnabled = true;
-        site.start(UP + "bridges.up.filter_topic = \"$queue/q/a/#\"");
+    void theFirstMessageShowsThatALostSessionHadNoQueue() {
+        site.start(UP + "bridges.up.filter_topic = \"$queue/a/#\"");
         local.restart();
         site.run();
-        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.PARTIAL);
         trickle(1, Duration.ofSeconds(2), false);
-        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.PARTIAL);
+        assertThat(site.bridge("up").sourceReport().sessionsLost()).isOne();
     }
 
     @Test

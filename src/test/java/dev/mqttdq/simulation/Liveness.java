@@ -136,7 +136,7 @@ final class Liveness {
                 stuck |= !isDraining(message.topic, now);
                 ledger.require(
                         now - startNanos
-                                <= held(message).plus(connectLimitDelay()).toNanos() + limit,
+                                <= held(message).plus(connectLimitDelay(route)).toNanos() + limit,
                         "no progress during %s: %s still waits; status: %s",
                         this,
                         message,
@@ -159,7 +159,18 @@ final class Liveness {
     }
 
     /** With a limit on connects, a fault that closes connections can use up the connects of a minute at once. */
-    private Duration connectLimitDelay() {
+    private Duration connectLimitDelay(String route) {
+        boolean configured = world.scenario
+                        .configuration(Scenario.MAIN_HOST)
+                        .remotes()
+                        .get("r")
+                        .link()
+                        .maxConnectsPerMinute()
+                > 0;
+        if (!configured && world.scenario.hasRemoteSource(route)) {
+            // A subscriber spreads its connects, so a profile must not hold it up.
+            return Duration.ZERO;
+        }
         boolean limited = ConnectBounds.connectsPerMinute(world) > 0;
         return limited && world.remote.policy(ConnectWatch.class).peakPerMinute() >= Scenario.CONNECTS_PER_MINUTE
                 ? Duration.ofMinutes(1)

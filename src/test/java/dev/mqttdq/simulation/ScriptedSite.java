@@ -7,6 +7,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.ListenerAssembly;
 import dev.mqttdq.loop.EventLoop;
@@ -209,6 +210,10 @@ final class ScriptedSite implements AutoCloseable {
                 .isTrue();
         run();
         return replays.progress();
+    }
+
+    void drain() {
+        ((Drainable) bridges.operations()).drain();
     }
 
     void hangStorage(Duration duration) {

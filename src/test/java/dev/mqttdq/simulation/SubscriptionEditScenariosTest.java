@@ -76,7 +76,7 @@ class SubscriptionEditScenariosTest {
     @MethodSource("edits")
     void theBacklogArrivesInOrderAndDuplicatesEndDespiteSteadyTraffic(Edit edit) {
         restartWithBacklog(edit, 1);
-        trickle(40, 1);
+        trickle(10, 1);
         assertNoMoreDuplicates();
         assertDeliveredInOrder("east", "west");
         assertThat(site.bridge("one").status()).isEqualTo(BridgeStatus.OK);
@@ -100,9 +100,10 @@ class SubscriptionEditScenariosTest {
         site.cloud.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
         String down = "bridges.one { source = cloud, remote = local }";
         site.start(EAST + down);
+        site.stop();
         IntStream.range(0, 200)
                 .forEach(i -> site.cloud.model.route(Publication.of("a/east/x", "n" + i, qos, false), null));
-        site.reload(WHOLE + down);
+        site.begin(WHOLE + down);
         site.run(Duration.ofMinutes(6));
         assertThat(new HashSet<>(site.local.values("a/#"))).hasSize(200);
         assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
@@ -236,7 +237,7 @@ class SubscriptionEditScenariosTest {
     @Test
     void aFilterThatMovesToAnotherRemoteEndsWhenItsSuccessorHasSubscribed() {
         site.start(WHOLE);
-        site.reload(EAST + VAULT);
+        site.reload(bridge("one", "b/#") + VAULT);
         site.run(ofSeconds(1));
         trickle(5, 1);
         assertThat(site.cloud.values("a/west/#")).isEmpty();
@@ -270,6 +271,105 @@ class SubscriptionEditScenariosTest {
                 .contains("$queue/all");
         assertThat(site.plan("")).singleElement().asString().contains("$queue/all");
         assertThat(site.plan(bridge("two", "$queue/all"))).isEmpty();
+    }
+
+    @Test
+    void theTopicsThatStayKeepTheirBacklogWhileOthersMoveToAnotherRemote() {
+        restartWithBacklog(new Edit(WHOLE, EAST + VAULT), 1);
+        assertDeliveredInOrder("east");
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void aReloadDoesNotOverflowADistantSourceThatIsNearItsCapacity(Edit edit) {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(edit.before));
+        site.reload(down(edit.after));
+        publishAtRemote(750, ofMillis(80));
+        assertThat(receivedFromRemote()).containsAll(published).hasSizeLessThan(published.size() + 100);
+    }
+
+    @Test
+    void aMergeAtARestartDoesNotOverflowTheSurvivingSession() {
+        limitRemoteSource(ofMillis(20));
+        site.start(down(SPLIT));
+        site.stop();
+        site.begin(down(MERGED));
+        publishAtRemote(1_000, ofMillis(40));
+        assertThat(receivedFromRemote().stream().distinct()).isEqualTo(published);
+    }
+
+    @Test
+    void aLongBacklogKeepsItsOrderThroughAChangeOfPrefix() {
+        limitRemoteSource(ofMillis(300));
+        site.cloud.maxInflight = 10;
+        site.start(down(WHOLE));
+        site.stop();
+        publishAtRemote(450, Duration.ZERO);
+        site.begin(down(NEW_PREFIX));
+        publishAtRemote(70, ofSeconds(1));
+        assertThat(receivedFromRemote().stream().distinct()).isEqualTo(published);
+    }
+
+    @Test
+    void theConnectLimitLeavesNoGapThatOverflowsARemoteSource() {
+        limitRemoteSource(ofMillis(20));
+        site.start(down(WHOLE) + "remotes.cloud.profile = emqx");
+        for (int cut = 0; cut < 16; cut++) {
+            publishAtRemote(50, ofMillis(40));
+            site.uplink.cut();
+        }
+        publishAtRemote(900, ofMillis(40));
+        assertThat(receivedFromRemote()).containsAll(published);
+    }
+
+    @Test
+    void anOutageDoesNotAbandonThePreviousSession() {
+        site.start(WHOLE);
+        site.reload(NEW_PREFIX);
+        site.loopback.setState(Link.State.REFUSING);
+        site.run(ofSeconds(5));
+        site.loopback.setState(Link.State.UP);
+        site.run();
+        assertThat(site.local.clientIds()).containsExactly("new-one");
+    }
+
+    @Test
+    void theDrainOfAnInstanceDoesNotWaitForACatchUp() {
+        site.start(WHOLE);
+        site.reload(NEW_PREFIX);
+        site.drain();
+        site.run(ofSeconds(7));
+        assertThat(site.local.clientIds()).isEmpty();
+    }
+
+    private static String down(String settings) {
+        return settings.replace("remote = cloud", "source = cloud, remote = local")
+                .replace("local.clientid", "remotes.cloud.clientid");
+    }
+
+    /** Common defaults: 20 messages in flight, and 1,000 queued. */
+    private void limitRemoteSource(Duration latency) {
+        site.uplink = new Link(site.scheduler, site.cloud, latency);
+        site.cloud.maxInflight = 20;
+        site.cloud.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
+        site.cloud.loses = (clientId, message) ->
+                site.cloud.model.sessions.get(clientId).queued.size() >= 1_000;
+    }
+
+    private void publishAtRemote(int count, Duration interval) {
+        for (int i = 0; i < count; i++) {
+            String value = "n" + published.size();
+            published.add(value);
+            site.cloud.publish("a/east/x", value);
+            site.cloud.publish("a/west/x", value);
+            site.run(interval);
+        }
+    }
+
+    private List<String> receivedFromRemote() {
+        site.run();
+        return site.local.values("a/east/x");
     }
 
     private void useMosquitto() {

@@ -31,8 +31,17 @@ public final class CatchUp {
     /** Enough if the traffic is light, and something else suggests that the backlog was short. */
     private static final int SHORT_READING_SECONDS = 30;
 
+    /** Enough for the messages of a reconnect, if the session was keeping up until then. */
+    private static final int BRIEF_READING_SECONDS = 3;
+
+    /** After a longer interruption, a session is no longer known to keep up. */
+    private static final long MAX_GAP_NANOS = Duration.ofSeconds(10).toNanos();
+
     /** Messages per second from which a broker may be sending a backlog. */
     private static final int BACKLOG_RATE = 1_000;
+
+    /** Fewer messages than this cannot be the in-flight window of a common broker. */
+    private static final int SMALL_WINDOW = 10;
 
     /** Steady traffic spoils some probes, and a backlog nearly all. */
     private static final int SECONDS_PER_EMPTY_PROBE = 4;
@@ -46,7 +55,6 @@ public final class CatchUp {
     private final SessionContext context;
     private final Intake intake;
     private final EventLoop loop;
-    private final long createdAtNanos;
 
     /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
     private boolean expectsShortBacklog;
@@ -61,13 +69,14 @@ public final class CatchUp {
     private int lightSeconds;
     private int emptyProbes;
     private boolean probing;
+    private boolean keptUp;
 
     public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.subscription = subscription;
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
-        createdAtNanos = loop.nanoTime();
+
         expectsShortBacklog = subscription.source().isLocal() && context.move().isFromReload();
     }
 
@@ -79,8 +88,8 @@ public final class CatchUp {
         quietSeconds = 0;
         probing = false;
         lastArrivals = intake.arrivals();
-        // An outage since the reload has let the backlog grow.
-        expectsShortBacklog &= loop.nanoTime() - createdAtNanos < QUIET_SECONDS * SECOND.toNanos();
+        expectsShortBacklog = false;
+        keptUp = keptUpRecently();
         // mosquitto identifies itself a few round trips after the first SUBACK.
         long firstSampleNanos = loop.nanoTime() + SECOND.toNanos() / 2;
         poll(
@@ -88,6 +97,41 @@ public final class CatchUp {
                 FIRST_POLL,
                 () -> hasNothingToLose(round) || loop.nanoTime() - firstSampleNanos >= 0,
                 () -> sampleEachSecond(round, done));
+    }
+
+    private boolean keptUpRecently() {
+        Long at = context.store().keptUpAtNanos(subscription.clientId());
+        return at != null && loop.nanoTime() - at < MAX_GAP_NANOS;
+    }
+
+    /**
+     * Records for the next edit whether the session keeps up, without sending anything. Call it once a second, on an
+     * instance that does nothing else.
+     */
+    void observe(boolean subscribed) {
+        long arrived = intake.arrivals() - lastArrivals;
+        lastArrivals += arrived;
+        boolean silent = arrived == 0 && intake.isIdle();
+        boolean waitsForDisk = arrived == 0 && context.budget().held() > 0 && !intake.isHolding();
+        interruptedSeconds = waitsForDisk ? interruptedSeconds + 1 : 0;
+        if (arrived >= BACKLOG_RATE || interruptedSeconds >= BRIEF_READING_SECONDS) {
+            context.store().setKeptUpAtNanos(subscription.clientId(), null);
+            restart();
+        } else if (!subscribed || intake.isHolding()) {
+            restart();
+        } else {
+            quietSeconds = silent ? quietSeconds + 1 : 0;
+            lightSeconds++;
+            int needed = subscription.source().isLocal() ? SHORT_READING_SECONDS : MAX_READING_SECONDS;
+            if (keptUpRecently() || quietSeconds >= 2 * QUIET_SECONDS || lightSeconds >= needed) {
+                noBacklog();
+            }
+        }
+    }
+
+    /** Records that the broker holds nothing for the session now. */
+    void noBacklog() {
+        context.store().setKeptUpAtNanos(subscription.clientId(), loop.nanoTime());
     }
 
     private boolean hasNothingToLose(Round round) {
@@ -138,6 +182,10 @@ public final class CatchUp {
     /** Whether the backlog has probably arrived. That is no reason to unsubscribe. */
     boolean isLikely() {
         return emptyProbes >= EMPTY_PROBES_FOR_LIKELY;
+    }
+
+    boolean hasReadBriefly() {
+        return lightSeconds >= BRIEF_READING_SECONDS;
     }
 
     boolean isTakingLong() {
@@ -203,6 +251,10 @@ public final class CatchUp {
             expectsShortBacklog = false;
             seconds = 1;
         }
+        if (seconds > 1 && arrived >= SMALL_WINDOW) {
+            // A pause before a burst may be a broker that loads its backlog, so its probes show nothing.
+            emptyProbes = 0;
+        }
         if (arrived > 0) {
             readingSeconds += seconds;
             lightSeconds += seconds;
@@ -210,6 +262,7 @@ public final class CatchUp {
             readingSeconds++;
         }
         if (stalled || arrived >= BACKLOG_RATE) {
+            keptUp = false;
             lightSeconds = 0;
             emptyProbes = 0;
         }
@@ -224,7 +277,14 @@ public final class CatchUp {
 
     private boolean hasReadLongEnough() {
         boolean oftenEmpty = emptyProbes * SECONDS_PER_EMPTY_PROBE >= lightSeconds;
-        boolean keepsUp = lightSeconds >= SHORT_READING_SECONDS && (expectsShortBacklog || oftenEmpty);
+        boolean mostlyEmpty = emptyProbes >= QUIET_SECONDS && emptyProbes * 2 >= lightSeconds;
+        // The backlog of a remote's share group can arrive with pauses, while other members have their turn.
+        boolean remoteGroup =
+                subscription.shareGroup() != null && !subscription.source().isLocal();
+        boolean briefIsEnough = (keptUp || mostlyEmpty) && !remoteGroup;
+        boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
+        boolean keepsUp =
+                (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
         if (!keepsUp && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }

@@ -62,7 +62,7 @@ final class EarlierFilters {
         catchUp.beforeUnsubscribe(round, then);
     }
 
-    /** Whether the filter's backlog is still wanted, and waiting for it sends no new message to a wrong remote. */
+    /** Whether UNSUBSCRIBE could discard messages that still go to this remote. */
     private boolean needsCatchUp(String onWire) {
         TopicFilter filter =
                 LocalSubscription.withoutShareGroup(List.of(onWire)).all().get(0);
@@ -75,11 +75,7 @@ final class EarlierFilters {
             // Such a bridge forwards all that it receives.
             return current.deliversAllOf(filter);
         }
-        return switch (move.destinationOf(filter)) {
-            case OTHER_REMOTE -> false;
-            case SAME_REMOTE -> true;
-            case NONE -> current.deliversAnyOf(filter) || hasFormerNodeName(filter);
-        };
+        return current.deliversAnyOf(filter) || move.movesWithinRemote(filter) || hasFormerNodeName(filter);
     }
 
     private boolean hasFormerNodeName(TopicFilter filter) {

@@ -40,6 +40,13 @@ final class SessionDrain {
         catchesUp = true;
     }
 
+    /** Returns whether it was still catching up. */
+    boolean skipCatchUp() {
+        boolean was = catchesUp;
+        catchesUp = false;
+        return was;
+    }
+
     CatchUp catchUp() {
         return catchUp;
     }

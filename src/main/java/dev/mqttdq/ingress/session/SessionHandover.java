@@ -38,6 +38,9 @@ public final class SessionHandover {
     /** The old ID may be unauthorized by now, or in use by another site. It must not block the new session. */
     private static final int MAX_DISCONNECTS = 3;
 
+    /** A connection that lasts this long shows that the old ID works. */
+    private static final long STABLE_NANOS = Duration.ofSeconds(10).toNanos();
+
     /** Creates the receiving side of a previous session. */
     public interface Intakes {
         Intake create(SessionContext context, Supplier<SourceSession> session);
@@ -65,6 +68,16 @@ public final class SessionHandover {
 
     private volatile boolean holding;
     private boolean retiring;
+
+    /** Whether the previous session receives all topics, so that the hold delays none. */
+    private boolean previousCoversAll;
+
+    /** Whether it has done so for long enough to count as the subscription. */
+    private volatile boolean previousServes;
+
+    private int failures;
+    private int seenDisconnects;
+    private long disconnectedAtNanos;
     private volatile Phase phase = Phase.DONE;
     private volatile boolean leaving;
     private boolean stopped;
@@ -135,8 +148,9 @@ public final class SessionHandover {
         }
         boolean waiting = holding || phase == Phase.DRAINING_OLD_ALONE;
         IngressState state = draining().filter(any -> waiting).orElse(session).state();
+        boolean receiving = waiting ? previousServes && state.connected() : state.subscribed();
         Presence presence = leaving ? Presence.LEAVING : Presence.STAYING;
-        return new IngressState(state.connected(), state.subscribed() && !waiting, state.problem(), presence);
+        return new IngressState(state.connected(), receiving, state.problem(), presence);
     }
 
     /** Completes when the broker first grants the subscription. */
@@ -237,20 +251,49 @@ public final class SessionHandover {
     private void followDrain(SourceSession old) {
         IngressState state = old.state();
         boolean ended = state.presence() == Presence.LEFT;
-        if (ended || old.disconnects() >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
+        countFailures(old);
+        previousServes = previousCoversAll && old.catchUp().isTakingLong();
+        if (leaving && !retiring) {
+            old.skipCatchUp();
+        }
+        if (ended || failures >= MAX_DISCONNECTS || (state.connected() && state.problem() != null)) {
             LocalSubscription finished = oldSessions.remove();
             if (!ended) {
                 warnOfIncomplete(finished, state);
             }
             old.stop();
             drainNext();
-        } else if (holding && old.disconnects() == MAX_DISCONNECTS - 1 && !state.connected()) {
+        } else if ((holding && failures == MAX_DISCONNECTS - 1 && !state.connected()) || allowsOneConnection()) {
             pauseCurrent();
-        } else if (old.catchUp().isTakingLong()
-                || (intake.isHolding() && old.catchUp().isLikely())) {
-            // Catching up can take minutes, in which the broker's queue for the current session could overflow.
+        } else if (mayOvertake(old.catchUp())) {
             releaseHeld();
         }
+    }
+
+    /** An outage that also affects the current session says nothing about the old ID. */
+    private void countFailures(SourceSession old) {
+        if (old.disconnects() > seenDisconnects && (session.state().connected() || phase == Phase.DRAINING_OLD_ALONE)) {
+            failures++;
+        }
+        if (old.disconnects() > seenDisconnects || !old.state().connected()) {
+            disconnectedAtNanos = loop.nanoTime();
+        } else if (loop.nanoTime() - disconnectedAtNanos >= STABLE_NANOS) {
+            failures = 0;
+        }
+        seenDisconnects = old.disconnects();
+    }
+
+    /** Messages that only the current session receives must not wait until its queue at the broker overflows. */
+    private boolean mayOvertake(CatchUp backlog) {
+        if (intake.isHolding() && backlog.isLikely()) {
+            return true;
+        }
+        return !previousCoversAll && (backlog.isTakingLong() || (intake.isHolding() && backlog.hasReadBriefly()));
+    }
+
+    private boolean allowsOneConnection() {
+        return context.runtime().network().allowsOneConnection(subscription.source())
+                || context.store().exclusiveClientId(subscription.source()).isPresent();
     }
 
     private void pauseCurrent() {
@@ -291,8 +334,13 @@ public final class SessionHandover {
                 old.bridge(),
                 Printable.of(plan.target().wireClientId()),
                 Printable.of(old.wireClientId()));
-        if (context.runtime().network().allowsOneConnection(old.source())
-                || context.store().exclusiveClientId(old.source()).isPresent()) {
+        failures = 0;
+        seenDisconnects = 0;
+        TopicFilters oldFilters =
+                LocalSubscription.withoutShareGroup(context.store().filters(old.clientId()));
+        previousCoversAll =
+                old.shareGroup() == null && subscription.filters().stream().allMatch(oldFilters::deliversAllOf);
+        if (allowsOneConnection()) {
             pauseCurrent();
         }
         SessionContext oldContext = context.forPreviousSession();

@@ -48,6 +48,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final Grants grants;
     private final FilterSubscriber subscriber;
     private final SessionDrain drain;
+    private final CatchUp pace;
     private final SupervisedConnection supervisor;
     private final GrantChecks checks;
     private final ResumedBacklog backlog = new ResumedBacklog();
@@ -79,6 +80,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         grants = new Grants(subscription, context.store());
         subscriber = new FilterSubscriber(subscription, context, intake, grants);
         drain = new SessionDrain(subscription, context, intake, this::drained);
+        pace = new CatchUp(subscription, context, intake);
         checks = new GrantChecks(subscription, context.monitor());
         Network network = context.runtime().network();
         supervisor = SupervisedConnection.subscribing(
@@ -221,6 +223,13 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         leave();
     }
 
+    /** Ends the wait of {@link #retire}, because the instance is shutting down. */
+    void skipCatchUp() {
+        if (drain.skipCatchUp() && round != null) {
+            beginRound(round.connection(), round.connack());
+        }
+    }
+
     /** The progress of {@link #retire}. */
     CatchUp catchUp() {
         return drain.catchUp();
@@ -292,6 +301,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         arrivalsAtEarlierCheck = arrivalsAtLastCheck;
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
+        } else {
+            pace.noBacklog();
         }
         checks.connected(connack, context.store().exists(subscription), banned);
         banned = false;
@@ -387,6 +398,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Updates the warnings. Call it once a second. */
     public void check() {
+        pace.observe(state.subscribed());
         if (round != null) {
             arrivalsAtEarlierCheck = arrivalsAtLastCheck;
             arrivalsAtLastCheck = intake.arrivals();

@@ -106,7 +106,11 @@ final class BrokerWatch implements ConnectionObserver {
         if (!budgets.containsKey(name)) {
             budgets.values().removeIf(budget -> budget.isUnused(now));
         }
-        return budgets.computeIfAbsent(name, any -> newBudget());
+        ConnectBudget budget = budgets.computeIfAbsent(name, any -> newBudget());
+        if (settings.receiving()) {
+            budget.usedBySubscriber();
+        }
+        return budget;
     }
 
     ConnectBudget newBudget() {

@@ -57,6 +57,7 @@ final class ConnectBudget {
     private long refilledAtNanos;
     private int openSockets;
     private boolean everLost;
+    private boolean subscribes;
 
     /** When the login last worked; null if it never has, or has been refused since. */
     private @Nullable Long acceptedAtNanos;
@@ -70,6 +71,10 @@ final class ConnectBudget {
 
     RetryTurns retryTurns() {
         return retryTurns;
+    }
+
+    synchronized void usedBySubscriber() {
+        subscribes = true;
     }
 
     synchronized void opening() {
@@ -163,7 +168,7 @@ final class ConnectBudget {
         if (connects.size() >= limit) {
             allowedAt =
                     connects.stream().skip(connects.size() - limit).findFirst().orElseThrow() + MINUTE_NANOS;
-        } else if (broker.isLocal() && connects.size() * 2 >= limit) {
+        } else if (subscribes && connects.size() * 2 >= limit) {
             // Its queue may overflow in one long gap, so the second half of the connects is spread over the minute.
             allowedAt = connects.getLast() + 2 * MINUTE_NANOS / (limit + 1);
         }

@@ -30,12 +30,13 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         BrokerSettings source = subscription.source();
         boolean sessionLost = sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent();
         if (sessionLost && monitor.readsBrokerQueues(subscription)) {
+            monitor.sessionOfQueuesLost();
             monitor.warn(
                     Kind.SESSION_LOST,
                     false,
-                    "%s no longer has the session '%s'; a durable queue of the broker keeps its messages nevertheless"
+                    "%s no longer has the session '%s'; messages may be lost, unless the filters read durable queues"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
-                    "No action is needed unless it is a last-value queue");
+                    "No action is needed if EMQX has mq.enable = true, and the queue is not a last-value queue");
         } else if (sessionLost && afterBan) {
             monitor.countLostSession();
             monitor.warn(

@@ -8,7 +8,7 @@ import dev.mqttdq.message.TopicFilter;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,7 +72,13 @@ public final class SourceMonitor {
     private final Map<Kind, RepeatedWarning> eventWarnings = new EnumMap<>(Kind.class);
     private final RepeatedWarning batchWarnings;
     private final RepeatedWarning echoWarnings;
-    private final Set<TopicFilter> provenQueues = new HashSet<>();
+
+    /** Whether the messages of a {@code $queue/} filter look like those of a real queue. Absent until one arrives. */
+    private final Map<TopicFilter, Boolean> realQueues = new HashMap<>();
+
+    /** Sessions that were lost before that was known. */
+    private long sessionsInDoubt;
+
     private long sessionsLost;
     private long brokerDrops;
     private long echoes;
@@ -119,17 +125,30 @@ public final class SourceMonitor {
                 RepeatedWarning.suppressed(suppressed)));
     }
 
-    /** Whether all filters are known to read queues of the broker, which keep their messages outside the session. */
+    /** Whether all filters name queues of the broker, which outlive a session, and no message contradicts that. */
     public synchronized boolean readsBrokerQueues(LocalSubscription subscription) {
-        return !provenQueues.isEmpty() && provenQueues.containsAll(subscription.filters());
+        List<TopicFilter> filters = subscription.filters();
+        return !filters.isEmpty()
+                && filters.stream()
+                        .allMatch(filter -> filter.brokerQueue().isPresent() && realQueues.getOrDefault(filter, true));
     }
 
-    /** A message has shown that a filter reads such a queue. Reports of a loss that preceded it were then mistaken. */
-    public synchronized void brokerQueueProven(TopicFilter filter, LocalSubscription subscription) {
-        provenQueues.retainAll(subscription.filters());
-        if (provenQueues.add(filter) && readsBrokerQueues(subscription)) {
-            List.of(Kind.SESSION_LOST, Kind.BROKER_DROPS, Kind.BROKER_QUEUE_FULL)
-                    .forEach(this::clear);
+    /** The next messages show whether this was a loss. */
+    synchronized void sessionOfQueuesLost() {
+        sessionsInDoubt++;
+    }
+
+    /** @param real whether a message of this filter can only have come from a queue, which is proof */
+    public synchronized void queueObserved(TopicFilter filter, boolean real) {
+        if (!realQueues.merge(filter, real, Boolean::logicalOr) && sessionsInDoubt > 0) {
+            sessionsLost += sessionsInDoubt;
+            sessionsInDoubt = 0;
+            warn(
+                    Kind.SESSION_LOST,
+                    true,
+                    "the broker has lost the session and its messages, and " + Printable.of(filter.value())
+                            + " seems to be a shared subscription instead of a queue",
+                    "Set mq.enable = true at EMQX, and use the form $queue/<name>/<filter>");
         }
     }
 

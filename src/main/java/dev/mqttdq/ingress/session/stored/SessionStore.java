@@ -69,6 +69,9 @@ public final class SessionStore {
     /** Not stored, because another broker may have the address after a restart. */
     private final Set<String> serversKeepingBacklog = ConcurrentHashMap.newKeySet();
 
+    /** When each session was last seen without a backlog at its broker. Outlives a reload, but not a restart. */
+    private final Map<String, Long> keptUpAtNanos = new ConcurrentHashMap<>();
+
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
     private volatile Function<LocalSubscription, TopicMove> moves = any -> TopicMove.NONE;
     private volatile Runnable onSaveFailure = () -> {};
@@ -140,6 +143,15 @@ public final class SessionStore {
     /** Whether a server is known to deliver the backlog of a filter after its UNSUBSCRIBE. */
     public boolean keepsBacklog(String server) {
         return serversKeepingBacklog.contains(server);
+    }
+
+    /** Null if the session may have a backlog. */
+    public @Nullable Long keptUpAtNanos(String key) {
+        return keptUpAtNanos.get(key);
+    }
+
+    public void setKeptUpAtNanos(String key, @Nullable Long nanos) {
+        keptUpAtNanos.compute(key, (any, earlier) -> nanos);
     }
 
     public void setKeepsBacklog(String server, boolean keeps) {
@@ -412,6 +424,7 @@ public final class SessionStore {
     /** Removes a session that the broker has discarded. */
     public synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
+        keptUpAtNanos.remove(clientId);
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
         owners.release(clientId);
