@@ -14,9 +14,9 @@ public interface ConfigurationStates {
     /** The active configuration and its origin. */
     ConfigurationState current();
 
-    /** Whether one of its runtime warnings prevents the status ok. */
-    default boolean isDegraded() {
-        return false;
+    /** The runtime warnings that prevent the status ok. */
+    default List<String> problems() {
+        return List.of();
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -34,8 +34,11 @@ public interface ConfigurationStates {
                 }
 
                 @Override
-                public boolean isDegraded() {
-                    return sources.stream().anyMatch(RuntimeWarnings::degradesStatus);
+                public List<String> problems() {
+                    return sources.stream()
+                            .filter(RuntimeWarnings::degradesStatus)
+                            .flatMap(source -> source.warnings().stream())
+                            .toList();
                 }
             };
         }

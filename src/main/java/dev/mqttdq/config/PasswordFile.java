@@ -61,6 +61,11 @@ public final class PasswordFile {
         return List.copyOf(warnings);
     }
 
+    /** Whether it locks out more than a few users. */
+    public boolean locksOutMany() {
+        return tooLarge || badLines > hashes.size();
+    }
+
     /** Lines end with LF, CRLF or CR. Unlike {@code BufferedReader}, this bounds their length. */
     private void readLines(InputStream in) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];

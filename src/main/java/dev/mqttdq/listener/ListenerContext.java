@@ -68,10 +68,8 @@ record ListenerContext(
         ConnectionLimit connectionLimit =
                 new ConnectionLimit(() -> access.get().settings(), environment.resources(), environment.nanoTime());
         IncompletePackets incomplete = new IncompletePackets(
-                environment.resources().heapBytes() / 4,
-                channel -> reports.violation(
-                        channel.remoteAddress(),
-                        "incomplete packets have used up their memory, and this one was the oldest"));
+                connectionLimit.incompleteBytes(limits.packetBytes()),
+                channel -> reports.violation(channel.remoteAddress(), connectionLimit.evicted()));
         Sessions sessions = new Sessions(connectionLimit::sessions, random);
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
         PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);

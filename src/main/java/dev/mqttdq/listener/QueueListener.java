@@ -264,7 +264,7 @@ public final class QueueListener
     @Override
     public boolean degradesStatus() {
         return context.connectionLimit().warning().isPresent()
-                || activeFileUsers().filter(PasswordFileUsers::isEmpty).isPresent();
+                || activeFileUsers().filter(PasswordFileUsers::locksOutMany).isPresent();
     }
 
     private Optional<PasswordFileUsers> activeFileUsers() {

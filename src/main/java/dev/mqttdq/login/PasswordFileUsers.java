@@ -40,6 +40,7 @@ public final class PasswordFileUsers {
 
     private volatile Map<String, String> hashes = Map.of();
     private volatile List<String> warnings = List.of();
+    private volatile boolean locksOutMany;
 
     /** The users who still have their hash although the file lacks them. */
     private Map<String, Long> missingSinceNanos = Map.of();
@@ -62,8 +63,9 @@ public final class PasswordFileUsers {
         return hash == null ? null : new Secret(hash);
     }
 
-    public boolean isEmpty() {
-        return hashes.isEmpty();
+    /** Whether the file is empty, unreadable, too large or mostly invalid. */
+    public boolean locksOutMany() {
+        return hashes.isEmpty() || (locksOutMany && !warnings.isEmpty());
     }
 
     public List<String> warnings() {
@@ -100,6 +102,7 @@ public final class PasswordFileUsers {
             }
             attributes = before;
             pendingWarnings = content.warnings();
+            locksOutMany = content.locksOutMany();
             replace(content.hashes(), now);
             return true;
         } catch (IOException e) {

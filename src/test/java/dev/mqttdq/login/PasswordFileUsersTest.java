@@ -70,6 +70,15 @@ class PasswordFileUsersTest {
     }
 
     @Test
+    void onlyManyBadLinesDegradeTheStatus() {
+        write(A + B + "c:x\n", 3);
+        assertThat(users.locksOutMany()).isFalse();
+
+        write(A + "b:x\nc:x\n", 3);
+        assertThat(users.locksOutMany()).isTrue();
+    }
+
+    @Test
     void twoHashesForOneNameAreBothRefused() {
         write(A + A + B + C + "b:" + BCRYPT, 3);
 

@@ -9,6 +9,8 @@ import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.WireClient;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +103,13 @@ class RelayedSubscriptionsIT {
             owner.queues().await("commands", counts -> counts.subscribers() == 1);
             awaitStatusOfBoth("\"ok\"");
         }
+    }
+
+    @Test
+    void anyInstanceReportsAPeerThatLocksOutItsUsers(@TempDir Path directory) throws IOException {
+        other.configure("listener.password_file = \"" + Files.createFile(directory.resolve("passwords")) + "\"");
+
+        awaitStatusOfBoth("degraded", "has no users");
     }
 
     private void awaitStatusOfBoth(String... parts) {

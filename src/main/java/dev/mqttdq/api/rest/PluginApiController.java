@@ -17,6 +17,7 @@ import dev.mqttdq.response.ClusterStatus;
 import dev.mqttdq.response.StatusResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -131,7 +132,7 @@ class PluginApiController {
     }
 
     /**
-     * The overall status: {@code ok} if every node responded, every bridge is ok or disabled, and this node can serve
+     * The overall status: {@code ok} if every node responded, every bridge is ok or disabled, and every node can serve
      * the clients of its listener; otherwise {@code degraded}.
      */
     @GetMapping("/status")
@@ -140,8 +141,10 @@ class PluginApiController {
         ConfigurationState configuration = configurations.current();
         List<BridgeStatus> bridges =
                 view.bridges().stream().map(BridgeSnapshot::status).toList();
+        List<String> ofPeers = view.problemsOfPeers(node.instance());
         boolean ok = view.complete()
-                && !configurations.isDegraded()
+                && configurations.problems().isEmpty()
+                && ofPeers.isEmpty()
                 && view.engineProblems().isEmpty()
                 && List.of(BridgeStatus.OK, BridgeStatus.DISABLED).containsAll(bridges);
         boolean rejected = configuration.isRejected();
@@ -152,7 +155,8 @@ class PluginApiController {
                 bridges.size(),
                 rejected ? "rejected" : null,
                 rejected ? PluginApi.problems(configuration.lastReload()) : List.of(),
-                configuration.warnings()));
+                Stream.concat(configuration.warnings().stream(), ofPeers.stream())
+                        .toList()));
     }
 
     @GetMapping("/metrics")
@@ -166,6 +170,6 @@ class PluginApiController {
     /** The bridges of this node only. */
     @GetMapping("/node")
     ResponseEntity<byte[]> node() {
-        return PluginApi.json(NodeCodec.write(node.view()));
+        return PluginApi.json(NodeCodec.write(node.view().withProblems(configurations.problems())));
     }
 }

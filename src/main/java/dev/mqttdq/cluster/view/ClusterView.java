@@ -83,4 +83,12 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
                 .flatMap(node -> node.engineProblems().stream().map(problem -> node.node() + ": " + problem))
                 .toList();
     }
+
+    /** The problems that other nodes report, each prefixed with the name of its node. */
+    public List<String> problemsOfPeers(String ownInstance) {
+        return responded.stream()
+                .filter(node -> !node.instance().equals(ownInstance))
+                .flatMap(node -> node.problems().stream().map(problem -> node.node() + ": " + problem))
+                .toList();
+    }
 }

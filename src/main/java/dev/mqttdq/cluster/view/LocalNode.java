@@ -51,7 +51,8 @@ public final class LocalNode implements ClusterViews {
                 uptime,
                 bridges.get(),
                 replica,
-                engine.stream().flatMap(LocalNode::problems).toList());
+                engine.stream().flatMap(LocalNode::problems).toList(),
+                List.of());
     }
 
     /** Includes the engine's problems in all later views. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param bridges every configured bridge
  * @param replica its state in a StatefulSet; null elsewhere and from older releases
  * @param engineProblems the problems of its storage engine
+ * @param problems its other warnings that prevent the status ok; only peers get them
  */
 public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) String node,
@@ -27,10 +28,11 @@ public record NodeView(
         @JsonSetter(nulls = Nulls.SET) @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
         ReplicaState replica,
 
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> engineProblems) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> engineProblems,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems) {
 
     public NodeView(String node, String instance, long uptimeSeconds, List<BridgeSnapshot> bridges) {
-        this(node, instance, uptimeSeconds, bridges, null, List.of());
+        this(node, instance, uptimeSeconds, bridges, null, List.of(), List.of());
     }
 
     public NodeView {
@@ -44,6 +46,11 @@ public record NodeView(
                 uptimeSeconds,
                 Stream.concat(bridges.stream(), more.stream()).toList(),
                 replica,
-                engineProblems);
+                engineProblems,
+                problems);
+    }
+
+    public NodeView withProblems(List<String> own) {
+        return new NodeView(node, instance, uptimeSeconds, bridges, replica, engineProblems, own);
     }
 }

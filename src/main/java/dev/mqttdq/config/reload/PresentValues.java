@@ -81,8 +81,18 @@ final class PresentValues {
      */
     record Patched(Map<String, Object> given, Map<String, Object> wanted) {}
 
+    /** Removing {@code queues} must not remove a top-level {@code listener}, although its keys are stored there. */
+    private Map<String, Object> sparingListener(Map<String, Object> patch) {
+        Map<String, Object> narrowed = new LinkedHashMap<>(patch);
+        if (narrowed.remove("queues", null)) {
+            file.keySet().stream().filter(key -> section(key).equals("queues")).forEach(key -> narrowed.put(key, null));
+        }
+        return narrowed;
+    }
+
     /** Applies a JSON Merge Patch to the settings of the file. Call it only once. */
-    Patched patch(Map<String, Object> patch) {
+    Patched patch(Map<String, Object> submitted) {
+        Map<String, Object> patch = hasListenerSection ? sparingListener(submitted) : submitted;
         Map<String, Object> shown =
                 SettingsTree.of(Settings.ALL, EffectiveConfiguration.all(inForce, Map.of()), findings);
         MergePatch.applyRemovals(patch, shown);

@@ -49,16 +49,26 @@ public final class ConnectionLimit {
     }
 
     public int connections() {
-        return (int) Math.min(sessions(), descriptors());
+        return (int) Math.min(configured(), descriptors());
     }
 
-    /** The limit for state that needs no socket, such as the sessions of disconnected clients. */
+    /** The limit for state that needs no socket. Sleeping devices can have far more sessions than connections. */
     public int sessions() {
-        Listener listener = settings.get();
-        if (listener.maxConnections() > 0) {
-            return listener.maxConnections();
-        }
-        int bytesEach = listener.ssl().isEnabled() ? HEAP_PER_TLS_CONNECTION : HEAP_PER_CONNECTION;
+        return Math.max(configured(), byHeap());
+    }
+
+    /** The memory for incomplete packets. A small heap admits more connections than its share would serve. */
+    public long incompleteBytes(int packetBytes) {
+        return Math.max(resources.heapBytes / 4, Math.min((long) MIN_DEFAULT * packetBytes, resources.heapBytes / 2));
+    }
+
+    private int configured() {
+        int setting = settings.get().maxConnections();
+        return setting > 0 ? setting : byHeap();
+    }
+
+    private int byHeap() {
+        int bytesEach = settings.get().ssl().isEnabled() ? HEAP_PER_TLS_CONNECTION : HEAP_PER_CONNECTION;
         return (int) Math.max(MIN_DEFAULT, resources.heapBytes / bytesEach - resources.relays.getAsInt());
     }
 
@@ -87,14 +97,22 @@ public final class ConnectionLimit {
         return record("anonymous clients at their limit of " + anonymous() + " connections");
     }
 
+    /** Records a close at {@link #incompleteBytes}, and returns its description. */
+    public String evicted() {
+        return show("closed connections whose incomplete packets did not fit into memory. Raise the heap size (-Xmx)");
+    }
+
     private String record(String what) {
-        String event = "refused " + what + ". " + remedy();
+        return show("refused " + what + ". " + remedy());
+    }
+
+    private String show(String event) {
         lastRefusal = new Refusal("the listener " + event, settings.get().maxConnections(), nanoTime.getAsLong());
         return event;
     }
 
     private String remedy() {
-        if (descriptors() < sessions()) {
+        if (descriptors() < configured()) {
             return "Raise the file descriptor limit (ulimit -n, or LimitNOFILE)";
         }
         if (settings.get().maxConnections() > 0) {

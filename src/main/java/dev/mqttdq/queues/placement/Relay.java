@@ -76,7 +76,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             LongSupplier nanoTime) {
         this.relays = relays;
         peer = endpoint.address();
-        backOff = BackOff.ofRelay(relays::failing, network.random());
+        backOff = BackOff.ofRelay(() -> relays.failing(endpoint.address()), network.random());
         topic = relayedConsumer.topic();
         consumer = relayedConsumer.consumer();
         Network.IoThread ioThread = network.nextIoThread();
@@ -90,6 +90,10 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         supervisor = SupervisedConnection.subscribing(
                 relays.logOf(peer), loop, ioThread, () -> settings, null, held, backOff, this, this);
         loop.execute(this::start);
+    }
+
+    ServerAddress peer() {
+        return peer;
     }
 
     private void start() {

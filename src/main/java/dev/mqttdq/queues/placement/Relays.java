@@ -32,7 +32,7 @@ public final class Relays implements RuntimeWarnings {
     private final Network network;
     private final LongSupplier nanoTime;
     private final Map<ServerAddress, ConnectionLog> logs = new ConcurrentHashMap<>();
-    private final Map<Relay, Failure> failures = new ConcurrentHashMap<>();
+    private final Map<ServerAddress, Map<Relay, Failure>> failures = new ConcurrentHashMap<>();
     private final AtomicInteger sockets = new AtomicInteger();
 
     /** Numbers the relays, for unique user names. */
@@ -87,24 +87,31 @@ public final class Relays implements RuntimeWarnings {
     }
 
     void failed(Relay relay, String queue, String cause) {
-        failures.merge(
-                relay,
-                new Failure(queue, cause, nanoTime.getAsLong()),
-                (first, latest) -> new Failure(queue, cause, first.sinceNanos));
+        failuresAt(relay.peer())
+                .merge(
+                        relay,
+                        new Failure(queue, cause, nanoTime.getAsLong()),
+                        (first, latest) -> new Failure(queue, cause, first.sinceNanos));
     }
 
     void clearFailure(Relay relay) {
-        failures.remove(relay);
+        failuresAt(relay.peer()).remove(relay);
     }
 
-    int failing() {
-        return failures.size();
+    /** A dead peer must not slow the reconnects to another. */
+    int failing(ServerAddress peer) {
+        return failuresAt(peer).size();
+    }
+
+    private Map<Relay, Failure> failuresAt(ServerAddress peer) {
+        return failures.computeIfAbsent(peer, any -> new ConcurrentHashMap<>());
     }
 
     /** Describes the lasting failures of this instance's relays, by queue. */
     public Map<String, String> problems() {
         long now = nanoTime.getAsLong();
         Map<String, List<Failure>> byQueue = failures.values().stream()
+                .flatMap(ofPeer -> ofPeer.values().stream())
                 .filter(failure -> now - failure.sinceNanos >= REPORT_AFTER.toNanos())
                 .collect(Collectors.groupingBy(Failure::queue, TreeMap::new, Collectors.toList()));
         Map<String, String> problems = new TreeMap<>();

@@ -541,6 +541,7 @@ class ConfigurationWriterTest {
             {"listener": {"users": {"a": "******", "x": null}}}   | # mine               | # mine
             {"listener": {"rules": []}}                           | listener.rules       | #
             {"listener": null}                                    | listener.            | #
+            {"queues": null}                                      | queues.              | #
             {"bridges": {"b": null}}                              | bridges.b            | #
             {"bridges": {"b": {"queue": null}}}                   | bridges.b.queue      | #
             {"bridges": {"b": {"queue_seg_bytes": null}}}         | bridges.b.queue      | #
@@ -551,6 +552,7 @@ class ConfigurationWriterTest {
     void aPatchChangesOnlyWhatItNames(String patch, String before, String after) {
         String present = PRESENT + """
                 bridges.b.queue.seg_bytes = 2MB
+                queues.declare.q.topic_filter = q
                 listener.users { a = "{noop}1", b = "{noop}2" }
                 listener.rules = [{ allow = true, topics = ["$queue/#"] }]
                 """;

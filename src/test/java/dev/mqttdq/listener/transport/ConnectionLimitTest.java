@@ -61,6 +61,23 @@ class ConnectionLimitTest {
         assertThat(limit.warning()).isEmpty();
     }
 
+    @Test
+    void aLowLimitKeepsTheSessionsOfSleepingDevices() {
+        set("maxConnections", 10);
+
+        assertThat(limit(128, 60_000, 0).connections()).isEqualTo(10);
+        assertThat(limit(128, 60_000, 0).sessions()).isEqualTo(12_000);
+    }
+
+    @Test
+    void aSmallHeapServesThousandsOfSlowPublishersAndReportsMore() {
+        ConnectionLimit limit = limit(128, 60_000, 0);
+        assertThat(limit.incompleteBytes(16 << 10)).isEqualTo(4_096L * (16 << 10));
+
+        limit.evicted();
+        assertThat(limit.warning().orElseThrow()).contains("incomplete packets", "-Xmx");
+    }
+
     private void set(String component, Object value) {
         settings = Records.copy(Listener.class, settings, Map.of(component, value));
     }
