@@ -122,9 +122,8 @@ class BrokerMatrixIT {
         try (TestBroker broker = factory.apply(directory);
                 Mosquitto reference = Mosquitto.started()) {
             broker.start();
-            // A small window keeps the backlog at the broker.
             String brokers = """
-                    local { server = "%s", receive_maximum = 10 }
+                    local.server = "%s"
                     remotes { reference.server = "%s", source = ${local} }
                     bridges.prefix.source = source
                     """.formatted(broker.address(), reference.address()) + bridge("prefix", "prefix/#");
