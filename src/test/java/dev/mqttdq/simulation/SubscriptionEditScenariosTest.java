@@ -110,6 +110,16 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
+    void aTrickleAfterALongBacklogMayBeItsRest() {
+        site.start(EAST);
+        site.stop();
+        publish(1_024, 1);
+        site.begin(WHOLE);
+        trickle(40, 1);
+        assertThat(site.local.filtersOf("mqtt-dq-one")).contains("a/east/#");
+    }
+
+    @Test
     void theWaitEndsAtABrokerThatIgnoresPings() {
         site.local.model.policies.add(new BrokerPolicy() {
             @Override

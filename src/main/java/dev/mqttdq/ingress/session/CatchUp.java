@@ -43,6 +43,9 @@ public final class CatchUp {
     /** Fewer messages than this cannot be the in-flight window of a common broker. */
     private static final int SMALL_WINDOW = 10;
 
+    /** After this many messages, empty probes show nothing: NATS can slow to a trickle after its first 1,024. */
+    private static final int LONG_BACKLOG = 1_000;
+
     /** Steady traffic spoils some probes, and a backlog nearly all. */
     private static final int SECONDS_PER_EMPTY_PROBE = 4;
 
@@ -70,6 +73,7 @@ public final class CatchUp {
     private int emptyProbes;
     private boolean probing;
     private boolean keptUp;
+    private boolean hadLongBacklog;
 
     public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.subscription = subscription;
@@ -158,6 +162,7 @@ public final class CatchUp {
             probing = false;
         } else if (pingsLeft == 0) {
             probing = false;
+            hadLongBacklog |= emptyProbes == 0 && arrivalsBefore >= LONG_BACKLOG;
             emptyProbes++;
         } else {
             long responses = round.connection().pingResponses();
@@ -276,8 +281,8 @@ public final class CatchUp {
     }
 
     private boolean hasReadLongEnough() {
-        boolean oftenEmpty = emptyProbes * SECONDS_PER_EMPTY_PROBE >= lightSeconds;
-        boolean mostlyEmpty = emptyProbes >= QUIET_SECONDS && emptyProbes * 2 >= lightSeconds;
+        boolean oftenEmpty = !hadLongBacklog && emptyProbes * SECONDS_PER_EMPTY_PROBE >= lightSeconds;
+        boolean mostlyEmpty = !hadLongBacklog && emptyProbes >= QUIET_SECONDS && emptyProbes * 2 >= lightSeconds;
         // The backlog of a remote's share group can arrive with pauses, while other members have their turn.
         boolean remoteGroup =
                 subscription.shareGroup() != null && !subscription.source().isLocal();
