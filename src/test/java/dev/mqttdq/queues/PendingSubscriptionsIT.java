@@ -71,7 +71,11 @@ class PendingSubscriptionsIT {
             publish("filtered/t", 30);
 
             heard.awaitLines(30);
-            assertThat(node.queues().counts("filtered").problem()).contains("a filter other than");
+            assertThat(node.queues().counts("filtered").problem()).isNull();
+            assertThat(node.queues().send("GET", "/queue/filtered", "").body())
+                    .contains("a filter other than", "$queue/filtered/other/# of silent");
+            assertThat(node.process().get("/status").body())
+                    .contains("silent to $queue/filtered/other/# receives nothing");
             silent.ping();
 
             node.queues().delete("filtered");
