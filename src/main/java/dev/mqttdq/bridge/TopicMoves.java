@@ -168,10 +168,14 @@ final class TopicMoves {
         }
 
         @Override
-        public boolean movesWithinRemote(TopicFilter earlier) {
-            return successors().stream()
-                    .filter(Successor::sameRemote)
-                    .anyMatch(successor -> new TopicFilters(successor.filters()).deliversAnyOf(earlier));
+        public Destination destinationOf(TopicFilter earlier) {
+            List<Successor> takers = successors().stream()
+                    .filter(successor -> new TopicFilters(successor.filters()).deliversAnyOf(earlier))
+                    .toList();
+            if (takers.isEmpty() || subscription.wanted().filter().deliversAllOf(earlier)) {
+                return Destination.NONE;
+            }
+            return takers.stream().allMatch(Successor::sameRemote) ? Destination.SAME_REMOTE : Destination.OTHER_REMOTE;
         }
 
         @Override

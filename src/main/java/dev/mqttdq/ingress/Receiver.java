@@ -21,6 +21,7 @@ import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,11 @@ final class Receiver implements Intake {
     private final HeldArrivals output;
     private final AtomicLong arrivals = new AtomicLong();
     private volatile @Nullable AckSequence acknowledgements;
+    private final AtomicLong repeats = new AtomicLong();
+    private volatile boolean countsRepeats;
+
+    /** Guarded by the filter. */
+    private int lastHash;
 
     /** @param session its session; called on the loop only */
     Receiver(
@@ -75,6 +81,17 @@ final class Receiver implements Intake {
     @Override
     public long arrivals() {
         return arrivals.get();
+    }
+
+    @Override
+    public void countRepeats(boolean enabled) {
+        repeats.set(0);
+        countsRepeats = enabled;
+    }
+
+    @Override
+    public long repeats() {
+        return repeats.get();
     }
 
     @Override
@@ -193,6 +210,13 @@ final class Receiver implements Intake {
             return false;
         }
         arrivals.incrementAndGet();
+        if (countsRepeats) {
+            int hash = 31 * topic.hashCode() + Arrays.hashCode(publish.payload());
+            if (hash == lastHash) {
+                repeats.incrementAndGet();
+            }
+            lastHash = hash;
+        }
         return true;
     }
 

@@ -10,9 +10,16 @@ public interface TopicMove {
 
     TopicMove NONE = new TopicMove() {};
 
-    /** Whether another bridge takes over topics of this earlier filter, and sends them to the same remote. */
-    default boolean movesWithinRemote(TopicFilter earlier) {
-        return false;
+    /** Where other bridges send the topics that they take over. */
+    enum Destination {
+        NONE,
+        SAME_REMOTE,
+        OTHER_REMOTE
+    }
+
+    /** If the topics of an earlier filter have several destinations, another remote counts. */
+    default Destination destinationOf(TopicFilter earlier) {
+        return Destination.NONE;
     }
 
     /**

@@ -284,9 +284,55 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
-    void theTopicsThatStayKeepTheirBacklogWhileOthersMoveToAnotherRemote() {
-        restartWithBacklog(new Edit(WHOLE, EAST + VAULT), 1);
+    void topicsThatMoveToAnotherRemoteStopAtOnceEvenIfOthersOfTheirFilterStay() {
+        site.start(WHOLE);
+        site.stop();
+        site.begin(EAST + VAULT);
+        site.run(ofSeconds(2));
+        trickle(5, 1);
+
         assertDeliveredInOrder("east");
+        assertThat(site.cloud.values("a/west/#")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void aRestartDoesNotOverflowADistantSourceThatIsNearItsCapacity(Edit edit) {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(edit.before));
+        site.stop();
+        site.begin(down(edit.after));
+        publishAtRemote(1_600, ofMillis(80));
+
+        assertThat(new HashSet<>(receivedFromRemote()).size()).isEqualTo(published.size());
+    }
+
+    @Test
+    void aRestartWithANewPrefixLosesNothingWhenTheWaitTimesOut() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(WHOLE));
+        site.stop();
+        site.begin(down(NEW_PREFIX));
+        publishAtRemote(1_650, ofMillis(400));
+
+        assertThat(receivedFromRemote().stream().distinct().count()).isEqualTo(published.size());
+    }
+
+    @Test
+    void aRestartWithAMergeKeepsTheOrderUnderSparseTraffic() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(SPLIT));
+        site.stop();
+        IntStream.range(0, 600).forEach(number -> site.cloud.publish("a/west/x", "" + number));
+        site.begin(down(MERGED));
+        for (int number = 600; number < 650; number++) {
+            site.cloud.publish("a/west/x", "" + number);
+            site.run(ofSeconds(1));
+        }
+
+        assertThat(site.local.values("a/west/x").stream().distinct().map(Integer::valueOf))
+                .hasSize(650)
+                .isSorted();
     }
 
     @ParameterizedTest

@@ -46,6 +46,12 @@ public final class CatchUp {
     /** After this many messages, empty probes show nothing: NATS can slow to a trickle after its first 1,024. */
     private static final int LONG_BACKLOG = 1_000;
 
+    /** Half of a common queue limit. Overlapping filters double the traffic, which a slow link may not carry. */
+    private static final int MAX_REPEATS = 500;
+
+    /** Messages per second from which a held session could soon overflow. Its window hides a higher rate. */
+    private static final int OVERFLOWING_RATE = 3;
+
     /** Steady traffic spoils some probes, and a backlog nearly all. */
     private static final int SECONDS_PER_EMPTY_PROBE = 4;
 
@@ -101,6 +107,15 @@ public final class CatchUp {
                 FIRST_POLL,
                 () -> hasNothingToLose(round) || loop.nanoTime() - firstSampleNanos >= 0,
                 () -> sampleEachSecond(round, done));
+    }
+
+    /** The same for filters that the session's new ones may overlap. */
+    void beforeReplacing(Round round, Runnable done) {
+        intake.countRepeats(!subscription.source().isLocal());
+        beforeUnsubscribe(round, () -> {
+            intake.countRepeats(false);
+            done.run();
+        });
     }
 
     private boolean keptUpRecently() {
@@ -189,7 +204,17 @@ public final class CatchUp {
         return emptyProbes >= EMPTY_PROBES_FOR_LIKELY;
     }
 
-    boolean hasReadBriefly() {
+    /** Leaves a held session time to empty its queue before this one unsubscribes. */
+    boolean isNearlyOver() {
+        return readingSeconds >= MAX_READING_SECONDS - 4 * SHORT_READING_SECONDS;
+    }
+
+    /** Whether a held session that has received this many messages meanwhile could soon overflow. */
+    boolean isOutpacedBy(long arrivals) {
+        return hasReadBriefly() && arrivals >= (long) OVERFLOWING_RATE * lightSeconds;
+    }
+
+    private boolean hasReadBriefly() {
         return lightSeconds >= BRIEF_READING_SECONDS;
     }
 
@@ -290,7 +315,8 @@ public final class CatchUp {
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        if (!keepsUp && readingSeconds < MAX_READING_SECONDS) {
+        boolean mayOverflow = hasReadBriefly() && intake.repeats() >= MAX_REPEATS;
+        if (!keepsUp && !mayOverflow && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }
         log.atLevel(keepsUp ? Level.INFO : Level.WARN)

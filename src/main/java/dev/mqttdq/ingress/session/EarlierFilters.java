@@ -59,10 +59,10 @@ final class EarlierFilters {
         List<String> others =
                 filters.stream().filter(filter -> !wanted.contains(filter)).toList();
         unsubscribe(round, others, () -> {});
-        catchUp.beforeUnsubscribe(round, then);
+        catchUp.beforeReplacing(round, then);
     }
 
-    /** Whether UNSUBSCRIBE could discard messages that still go to this remote. */
+    /** Whether the filter's backlog is still wanted, and waiting for it sends no new message to a wrong remote. */
     private boolean needsCatchUp(String onWire) {
         TopicFilter filter =
                 LocalSubscription.withoutShareGroup(List.of(onWire)).all().get(0);
@@ -75,7 +75,11 @@ final class EarlierFilters {
             // Such a bridge forwards all that it receives.
             return current.deliversAllOf(filter);
         }
-        return current.deliversAnyOf(filter) || move.movesWithinRemote(filter) || hasFormerNodeName(filter);
+        return switch (move.destinationOf(filter)) {
+            case OTHER_REMOTE -> false;
+            case SAME_REMOTE -> true;
+            case NONE -> current.deliversAnyOf(filter) || hasFormerNodeName(filter);
+        };
     }
 
     private boolean hasFormerNodeName(TopicFilter filter) {

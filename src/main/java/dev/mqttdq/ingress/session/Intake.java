@@ -12,6 +12,12 @@ public interface Intake {
     /** The number of messages received so far, over all connections. */
     long arrivals();
 
+    /** Starts or stops counting {@link #repeats}, which costs a hash of each payload. */
+    void countRepeats(boolean enabled);
+
+    /** The counted messages that had the topic and payload of their predecessor, as overlapping filters cause them. */
+    long repeats();
+
     /** Whether all received messages are stored, and those of the current connection acknowledged. */
     boolean isIdle();
 

@@ -285,10 +285,11 @@ public final class SessionHandover {
 
     /** Messages that only the current session receives must not wait until its queue at the broker overflows. */
     private boolean mayOvertake(CatchUp backlog) {
-        if (intake.isHolding() && backlog.isLikely()) {
+        if (backlog.isNearlyOver() || (intake.isHolding() && backlog.isLikely())) {
             return true;
         }
-        return !previousCoversAll && (backlog.isTakingLong() || (intake.isHolding() && backlog.hasReadBriefly()));
+        boolean mayOverflow = intake.isHolding() && backlog.isOutpacedBy(intake.arrivals());
+        return !previousCoversAll && (backlog.isTakingLong() || mayOverflow);
     }
 
     private boolean allowsOneConnection() {
