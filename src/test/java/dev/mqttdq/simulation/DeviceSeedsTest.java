@@ -126,7 +126,7 @@ class DeviceSeedsTest extends DeviceQueueScenario {
         if (site.scheduler.runUntil(() -> powerFailed, ofMillis(random.nextInt(4_000)))) {
             powerFailed = false;
             site.reboot();
-site.disk.setFull(false);
+            site.disk.setFull(false);
             start(settings);
         }
     }
