@@ -9,6 +9,7 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -63,7 +64,9 @@ final class LogEscaping implements ApplicationListener<ApplicationEnvironmentPre
                             case "\n" -> "\\n";
                             case "\r" -> "\\r";
                             case "\t" -> "\t";
-                            default -> "\\u%04x".formatted((int) match.group().charAt(0));
+                            default ->
+                                String.format(Locale.ROOT, "\\u%04x", (int)
+                                        match.group().charAt(0));
                         }));
     }
 

@@ -2,6 +2,7 @@ package dev.mqttdq.cli.support;
 
 import dev.mqttdq.response.Responses;
 import java.io.InputStream;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -35,7 +36,7 @@ public final class Json {
         // JSON allows DEL and the C1 controls in strings, but a terminal would act on them.
         return UNESCAPED_CONTROL
                 .matcher(text)
-                .replaceAll(
-                        control -> "\\\\u%04X".formatted((int) control.group().charAt(0)));
+                .replaceAll(control -> String.format(
+                        Locale.ROOT, "\\\\u%04X", (int) control.group().charAt(0)));
     }
 }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -186,7 +187,7 @@ public final class DirectoryMarker {
 
     private static String checksum(String text) {
         byte[] bytes = text.getBytes(UTF_8);
-        return "%08x".formatted(Block.crc(bytes, 0, bytes.length));
+        return String.format(Locale.ROOT, "%08x", Block.crc(bytes, 0, bytes.length));
     }
 
     /** All entries except the marker. */
