@@ -2,6 +2,7 @@ package dev.mqttdq.key;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -95,7 +96,7 @@ final class Parser {
         return "unexpected character "
                 + (codePoint > ' ' && codePoint < 0x7F
                         ? "'" + Character.toString(codePoint) + "'"
-                        : String.format("U+%04X", codePoint));
+                        : String.format(Locale.ROOT, "U+%04X", codePoint));
     }
 
     private Token take() {
