@@ -87,9 +87,9 @@ const states = {
     await page.route('**/bridges', route => route.abort());
     await page.getByText('The service is not responding.').waitFor();
     await picture('no-answer');
-    forgive('ERR_FAILED');
     await page.unroute('**/bridges');
     await page.getByText('The service is not responding.').waitFor({state: 'detached'});
+    forgive('ERR_FAILED');
 
     // Who has cancelled the browser's question for a password is not asked again.
     let asked = 0;
