@@ -13,6 +13,7 @@ class ReconnectSeedsTest {
 
     @ParameterizedTest(name = "{1}")
     @CsvSource({
+        "106000001029, an idle user of a shared connection first in line for a retry",
         "134000000419, poison on every topic with two connects for each session",
         "135000000611, a rate-limited drain after a ban",
         "136000000583, a persistent session at AWS on a flapping link",

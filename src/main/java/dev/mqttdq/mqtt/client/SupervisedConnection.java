@@ -449,6 +449,9 @@ public final class SupervisedConnection {
         }
         Duration delay = policy.remainingDelay(budget != null && budget.isOpen(), loop.nanoTime());
         if (delay.compareTo(Duration.ZERO) > 0) {
+            // It may have asked for a permit while a shared attempt was open. Keeping that place would block the
+            // others.
+            cancelTimers();
             pollAfter(delay, () -> retry(last));
             return;
         }
