@@ -93,17 +93,24 @@ class SubscriptionEditScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aBacklogOnASlowLinkIsNotMistakenForSteadyTraffic(int qos) {
+    @CsvSource({"1, true", "2, true", "1, false", "2, false"})
+    void aBacklogOnASlowLinkIsNotMistakenForSteadyTraffic(int qos, boolean whileStopped) {
         site.uplink = new Link(site.scheduler, site.cloud, ofMillis(300));
         site.cloud.maxInflight = 1;
         site.cloud.model.queueing.add(Queueing.DISCARDS_ON_UNSUBSCRIBE);
         String down = "bridges.one { source = cloud, remote = local }";
         site.start(EAST + down);
-        site.stop();
+        if (whileStopped) {
+            site.stop();
+        }
         IntStream.range(0, 200)
                 .forEach(i -> site.cloud.model.route(Publication.of("a/east/x", "n" + i, qos, false), null));
-        site.begin(WHOLE + down);
+        if (whileStopped) {
+            site.begin(WHOLE + down);
+        } else {
+            site.run(ofSeconds(5));
+            site.reload(WHOLE + down);
+        }
         site.run(Duration.ofMinutes(6));
         assertThat(new HashSet<>(site.local.values("a/#"))).hasSize(200);
         assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");

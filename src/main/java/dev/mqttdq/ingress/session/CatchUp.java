@@ -133,7 +133,9 @@ public final class CatchUp {
         boolean silent = arrived == 0 && intake.isIdle();
         boolean waitsForDisk = arrived == 0 && context.budget().held() > 0 && !intake.isHolding();
         interruptedSeconds = waitsForDisk ? interruptedSeconds + 1 : 0;
-        if (arrived >= BACKLOG_RATE || interruptedSeconds >= BRIEF_READING_SECONDS) {
+        // On a slow link, the backlog of a burst or of a stall arrives at the rate of light traffic.
+        boolean mayBeBacklog = arrived >= BACKLOG_RATE || (arrived > 0 && quietSeconds >= QUIET_SECONDS);
+        if (mayBeBacklog || interruptedSeconds >= BRIEF_READING_SECONDS) {
             context.store().setKeptUpAtNanos(subscription.clientId(), null);
             restart();
         } else if (!subscribed || intake.isHolding()) {
