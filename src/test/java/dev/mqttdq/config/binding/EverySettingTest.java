@@ -299,7 +299,7 @@ class EverySettingTest {
         places.values()
                 .forEach(place -> samples.put(
                         place.key.replaceFirst(".*\\.", ""),
-                        Stream.of(place.setting.byDefault(), "1", "a", "a/", "a:1", "http://a:1", "emqx")
+                        Stream.of(place.setting.byDefault(), "1", "a", "a/", "a:1", "http://a:1", "emqx", "devices")
                                 .filter(value ->
                                         !value.isEmpty() && place.setting.type().accepts(value))
                                 .findFirst()
