@@ -141,11 +141,8 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized IngressState state() {
-        // Each flow shows a refusal: any of them may have the wrong filter, or miss the client's later messages.
-        monitor.clientRefused(sources.problems().recent(loop.nanoTime()).stream()
-                .filter(SourceWarning::degraded)
-                .findFirst()
-                .orElse(null));
+        // Unless a refusal names its queue, any flow may have the wrong filter, or miss the client's later messages.
+        monitor.clientRefused(sources.problems().degrading(subscription.bridge(), loop.nanoTime()));
         List<SourceWarning> warnings = monitor.warnings();
         if (leaving != null) {
             boolean idle = !attached && pending.isEmpty();

@@ -383,4 +383,43 @@ class DeviceScenariosTest extends DeviceQueueScenario {
         assertThat(site.listener.clientProblems())
                 .contains("pump-0", "does not exist", "allow jobs/# in listener.rules");
     }
+
+    @ParameterizedTest
+    @CsvSource({"other, false", "q, true"})
+    void aRefusedSubscriptionDegradesOnlyTheQueueThatItNames(String queue, boolean degraded) {
+        allowed = "$queue/q/d/0/#";
+        start(DEVICES + ", source = listener");
+        pump.topics = List.of("$queue/" + queue + "/d/1/cmd/#");
+        pump.cycle(3, 0);
+
+        assertThat(site.listener.clientProblems()).contains("refused the subscription of pump-0");
+        assertThat(stats().problem() != null).as(stats().problem()).isEqualTo(degraded);
+    }
+
+    @Test
+    void halfOpenConnectionsOfOneDeviceDoNotUseUpTheConnectionLimit() {
+        more = "listener.max_connections = 2";
+        start(DEVICES);
+        pump.randomClientId = true;
+        pump.keepAliveSeconds = 0;
+        for (int wake = 0; wake < 5; wake++) {
+            site.local.publish("d/0/cmd", "wake " + wake);
+            pump.cycle(2, 4);
+            assertThat(pump.acknowledged).endsWith("wake " + wake);
+        }
+    }
+
+    @Test
+    void aDeviceOverTheConnectionLimitGetsItsCommandWhenThereIsRoom() {
+        more = "listener.max_connections = 1";
+        start(DEVICES + ", max_deliveries = 1");
+        site.local.publish("d/0/cmd", "waiting");
+        device(1).cycle(1, 0);
+        pump.wake();
+        site.run(ofSeconds(10));
+        assertThat(pump.received).isEmpty();
+
+        site.run(ofSeconds(30));
+        assertThat(pump.acknowledged).containsExactly("waiting");
+    }
 }

@@ -11,6 +11,7 @@ import io.netty.util.concurrent.AbstractScheduledEventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Ticker;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
@@ -158,7 +159,10 @@ final class SimulatedLoop extends AbstractScheduledEventExecutor implements Even
             SimulatedChannel channel = new SimulatedChannel(port -> link);
             register(channel);
             listener.accept(channel);
-            if (!channel.connect(channel.remoteAddress()).isSuccess()) {
+            if (!channel.isOpen()) {
+                // A refused client sees a connection that closes.
+                Optional.ofNullable(link.connect(channel)).ifPresent(Link.Connection::closeFromClient);
+            } else if (!channel.connect(channel.remoteAddress()).isSuccess()) {
                 channel.close();
             }
         });

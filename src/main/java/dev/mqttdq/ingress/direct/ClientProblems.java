@@ -7,6 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The recent problems of the listener's authenticated clients, for the status. Thread-safe. */
 public final class ClientProblems {
@@ -24,7 +26,7 @@ public final class ClientProblems {
 
     private record Group(String kind, boolean degraded, boolean lost) {}
 
-    private record Problem(SourceWarning warning, long atNanos) {}
+    private record Problem(SourceWarning warning, @Nullable String flow, long atNanos) {}
 
     /** Each by client, oldest first. */
     private final Map<Group, Map<String, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
@@ -35,11 +37,16 @@ public final class ClientProblems {
         return warning.kind().equals(PUBLISH_REFUSED) || warning.kind().equals(SUBSCRIPTION_REFUSED);
     }
 
-    public synchronized void add(String client, SourceWarning warning, long nowNanos) {
+    public void add(String client, SourceWarning warning, long nowNanos) {
+        add(client, warning, null, nowNanos);
+    }
+
+    /** @param flow the only flow that it concerns; null if it may concern any */
+    public synchronized void add(String client, SourceWarning warning, @Nullable String flow, long nowNanos) {
         Map<String, Problem> group = groups.computeIfAbsent(
                 new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
         group.remove(client);
-        group.put(client, new Problem(warning, nowNanos));
+        group.put(client, new Problem(warning, flow, nowNanos));
         if (group.size() > MAX_CLIENTS) {
             group.remove(group.keySet().iterator().next());
         }
@@ -55,11 +62,23 @@ public final class ClientProblems {
 
     /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */
     public synchronized List<SourceWarning> recent(long nowNanos) {
+        return visible(nowNanos).map(Problem::warning).toList();
+    }
+
+    /** The first of the {@link #recent} problems that degrades this flow; null if none does. */
+    public synchronized @Nullable SourceWarning degrading(String flow, long nowNanos) {
+        return visible(nowNanos)
+                .filter(problem -> problem.flow == null || problem.flow.equals(flow))
+                .map(Problem::warning)
+                .filter(SourceWarning::degraded)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private Stream<Problem> visible(long nowNanos) {
         return groups.values().stream()
                 .flatMap(group -> group.values().stream()
                         .filter(problem -> nowNanos - problem.atNanos < VISIBLE_NANOS)
-                        .sorted(Comparator.comparingLong(problem -> nowNanos - problem.atNanos)))
-                .map(Problem::warning)
-                .toList();
+                        .sorted(Comparator.comparingLong(problem -> nowNanos - problem.atNanos)));
     }
 }

@@ -1,10 +1,12 @@
 package dev.mqttdq.listener.publish;
 
 import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -127,7 +129,13 @@ public final class ClientReports {
     public void refusedSubscription(String client, String topic, String reason, String advice) {
         String event =
                 "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
-        show(client, ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
+        SourceWarning warning =
+                new SourceWarning(ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
+        String flow = QueueTopic.parse(topic)
+                .map(QueueTopic::name)
+                .map(ListenerSources::nameOfQueue)
+                .orElse(null);
+        problems.add(client, warning, flow, nanoTime.getAsLong());
     }
 
     /** The subscription is granted, because its queue may still be created or changed. */
@@ -177,7 +185,7 @@ public final class ClientReports {
 
     private void warnAndShow(String client, String kind, String event, String advice) {
         warn(kind, event + ". " + advice);
-        show(client, kind, event, advice, false);
+        problems.add(client, new SourceWarning(kind, event, advice, false), nanoTime.getAsLong());
     }
 
     public void keepAliveExpired(String client) {
@@ -185,10 +193,6 @@ public final class ClientReports {
                 "keep-alive",
                 "closed the connection of " + Printable.of(client)
                         + ": keep-alive timeout. Check the client and its network");
-    }
-
-    private void show(String client, String kind, String message, String advice, boolean degraded) {
-        problems.add(client, new SourceWarning(kind, message, advice, degraded), nanoTime.getAsLong());
     }
 
     private void warn(String kind, String line) {
