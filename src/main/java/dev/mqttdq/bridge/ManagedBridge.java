@@ -176,9 +176,14 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
     }
 
     BridgeSnapshot snapshot() {
-        BridgeSnapshot now = !ownership().isShared()
-                ? present()
-                : isOwned() ? present().ownedBy(configuration.nodeName()) : withLastKnownBacklog(unowned());
+        BridgeSnapshot now;
+        if (!ownership().isShared()) {
+            now = present();
+        } else if (isOwned()) {
+            now = present().ownedBy(configuration.nodeName());
+        } else {
+            now = withLastKnownBacklog(unowned());
+        }
         return trend.look(
                 now,
                 context.engine().bridgeLogs().freeBytes(directory),
@@ -191,10 +196,11 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
             return unowned.withBacklogOf(running.snapshot(settings()), Duration.ZERO);
         }
         LastKnown last = lastKnown;
-        return last == null
-                ? unowned
-                : unowned.withBacklogOf(
-                        last.snapshot(), Duration.ofNanos(context.nanoTime().getAsLong() - last.atNanos()));
+        if (last == null) {
+            return unowned;
+        }
+        return unowned.withBacklogOf(
+                last.snapshot(), Duration.ofNanos(context.nanoTime().getAsLong() - last.atNanos()));
     }
 
     private BridgeSnapshot unowned() {
@@ -243,9 +249,10 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
 
     @Override
     protected Optional<String> clientId() {
-        return isWanted() && !settings().source().isListener()
-                ? Optional.of(subscription().clientId())
-                : Optional.empty();
+        if (isWanted() && !settings().source().isListener()) {
+            return Optional.of(subscription().clientId());
+        }
+        return Optional.empty();
     }
 
     private LocalSubscription subscription() {
@@ -264,9 +271,10 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
                 Selection.of(settings),
                 new Instance(now.nodeName(), shareGroup),
                 sessions);
-        return now.subscribersWithClientIdOf(settings.source()).size() > 1
-                ? subscription.sharingClientId(sessions)
-                : subscription;
+        if (now.subscribersWithClientIdOf(settings.source()).size() > 1) {
+            return subscription.sharingClientId(sessions);
+        }
+        return subscription;
     }
 
     @Override

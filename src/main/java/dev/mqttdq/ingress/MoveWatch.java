@@ -33,7 +33,8 @@ final class MoveWatch {
         }
         IngressState state = sessions.state();
         List<String> awaited = move.awaited();
-        waitingSeconds = awaited.isEmpty() || !state.connected() ? 0 : waitingSeconds + 1;
+        boolean waiting = !awaited.isEmpty() && state.connected();
+        waitingSeconds = waiting ? waitingSeconds + 1 : 0;
         context.monitor().moveAwaits(waitingSeconds >= WARN_AFTER_SECONDS ? awaited : List.of());
         SubscribingConnection connection = sessions.session().connection();
         if (connection == null || !state.subscribed() || !sessions.isDone()) {

@@ -61,17 +61,17 @@ final class Functions {
     }
 
     /**
-     * @param least the minimum number of arguments
-     * @param most the maximum number of arguments
+     * @param minimum the minimum number of arguments
+     * @param maximum the maximum number of arguments
      * @param node validates the arguments, whose count is already checked, and creates the node
      */
-    private record Function(int least, int most, java.util.function.Function<List<Argument>, Node> node) {
+    private record Function(int minimum, int maximum, java.util.function.Function<List<Argument>, Node> node) {
 
         String arity() {
-            if (most == ANY) {
-                return "at least " + least;
+            if (maximum == ANY) {
+                return "at least " + minimum;
             }
-            return least == most ? "exactly " + least : least + " to " + most;
+            return minimum == maximum ? "exactly " + minimum : minimum + " to " + maximum;
         }
     }
 
@@ -84,7 +84,7 @@ final class Functions {
                             .orElseGet(() -> "unknown function '" + name + "', the nearest known one is '"
                                     + NearestName.of(name, names()).orElseThrow() + "'"));
         }
-        if (arguments.size() < function.least || arguments.size() > function.most) {
+        if (arguments.size() < function.minimum || arguments.size() > function.maximum) {
             throw new KeyExpressionException(
                     position, "'" + name + "' takes " + function.arity() + " arguments, not " + arguments.size());
         }

@@ -196,8 +196,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
                     violated(Disconnect.PROTOCOL_ERROR, "DISCONNECT sets a session expiry although CONNECT had none");
                     return;
                 }
-                long most = context.access().get().maxSessionExpiry().toSeconds();
-                sessionExpiry = Duration.ofSeconds(Math.min(most, Integer.toUnsignedLong(expiry.value())));
+                long maxSeconds = context.access().get().maxSessionExpiry().toSeconds();
+                sessionExpiry = Duration.ofSeconds(Math.min(maxSeconds, Integer.toUnsignedLong(expiry.value())));
             }
         }
         end(withWill);

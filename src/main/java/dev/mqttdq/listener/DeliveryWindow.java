@@ -107,9 +107,10 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
 
     /** See {@code Subscriber.connectionId}. */
     String connectionId() {
-        return client.isInstance()
-                ? Relays.connectionIdOf(Objects.requireNonNull(client.username()))
-                : Long.toHexString(connectedAtNanos);
+        if (client.isInstance()) {
+            return Relays.connectionIdOf(Objects.requireNonNull(client.username()));
+        }
+        return Long.toHexString(connectedAtNanos);
     }
 
     /** Thread-safe. */

@@ -96,9 +96,10 @@ final class QueueSubscription implements Subscriber {
 
     @Override
     public Set<QueueTopic.Scope> scopes() {
-        return window.client().isInstance()
-                ? RelayOptions.of(options.identifier()).scopes()
-                : allowed;
+        if (window.client().isInstance()) {
+            return RelayOptions.of(options.identifier()).scopes();
+        }
+        return allowed;
     }
 
     /** Does nothing if it is already attached. */
@@ -146,9 +147,10 @@ final class QueueSubscription implements Subscriber {
 
     @Override
     public boolean noLocal() {
-        return window.client().isInstance()
-                ? RelayOptions.of(options.identifier()).noLocal()
-                : options.noLocal();
+        if (window.client().isInstance()) {
+            return RelayOptions.of(options.identifier()).noLocal();
+        }
+        return options.noLocal();
     }
 
     /** A peer has appended it to the properties of a relayed message. */

@@ -71,13 +71,14 @@ public final class PasswordAuthenticator {
         right = new CredentialCache(nanoTime);
         ofUsers = new LoginThrottle(nanoTime);
         ofNobody = new LoginThrottle(nanoTime);
-        int most = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        int maxThreads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         AtomicInteger number = new AtomicInteger();
-        threads = new ThreadPoolExecutor(most, most, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, threadName + "-" + number.getAndIncrement());
-            thread.setDaemon(true);
-            return thread;
-        });
+        threads = new ThreadPoolExecutor(
+                maxThreads, maxThreads, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                    Thread thread = new Thread(task, threadName + "-" + number.getAndIncrement());
+                    thread.setDaemon(true);
+                    return thread;
+                });
         threads.allowCoreThreadTimeOut(true);
     }
 

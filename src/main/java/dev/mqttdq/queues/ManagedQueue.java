@@ -215,14 +215,16 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
         boolean kept = settings.deadLetterLimits();
-        QueueLimits limits = kept && evictionHandler == null
-                ? QueueLimits.NONE
-                : new QueueLimits(
-                        settings.maxMessages(),
-                        settings.maxMessageBytes(),
-                        settings.retention().toMillis(),
-                        kept ? evictionHandler : null,
-                        settings.maxGroupMessages());
+        QueueLimits limits = QueueLimits.NONE;
+        boolean awaitsDeadLetters = kept && evictionHandler == null;
+        if (!awaitsDeadLetters) {
+            limits = new QueueLimits(
+                    settings.maxMessages(),
+                    settings.maxMessageBytes(),
+                    settings.retention().toMillis(),
+                    kept ? evictionHandler : null,
+                    settings.maxGroupMessages());
+        }
         return PartitionSettings.ofQueue(settings.lastValue(), true, limits)
                 .groupedBy(settings.groupLevels())
                 .waitingWhenFull(settings.waitsWhenFull())

@@ -327,9 +327,10 @@ final class MessageQueue implements Running, QueueOperations {
             return null;
         }
         PartitionSnapshot letters = opening.join().snapshot();
-        return letters.broken()
-                ? "failed messages and their groups wait, because dead letters cannot be stored: " + letters.problem()
-                : null;
+        if (letters.broken()) {
+            return "failed messages and their groups wait, because dead letters cannot be stored: " + letters.problem();
+        }
+        return null;
     }
 
     @Nullable
@@ -343,9 +344,10 @@ final class MessageQueue implements Running, QueueOperations {
         if (stored().messages() == 0 && remaining() > 0) {
             return "its outcomes have not reached its outcome_queue yet";
         }
-        return managed.dispatched.consumers.get() == 0
-                ? "it has no consumers"
-                : "its consumers have not acknowledged all messages yet";
+        if (managed.dispatched.consumers.get() == 0) {
+            return "it has no consumers";
+        }
+        return "its consumers have not acknowledged all messages yet";
     }
 
     /** Receives the messages that a limit evicts, on the partition's thread. */

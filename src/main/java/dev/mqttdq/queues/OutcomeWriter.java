@@ -165,16 +165,18 @@ final class OutcomeWriter {
     /** Follows a renaming. */
     private @Nullable String targetName() {
         String name = managed.definition().settings().outcomeQueue();
-        return name == null
-                ? null
-                : context.settingsOf(name).map(MessageQueueSettings::name).orElse(name);
+        if (name == null) {
+            return null;
+        }
+        return context.settingsOf(name).map(MessageQueueSettings::name).orElse(name);
     }
 
     private @Nullable MessageQueue localTarget() {
         String name = targetName();
-        return name != null && context.instances().ownerOf(name) == Instances.Owner.THIS
-                ? context.subscriptions().running(name)
-                : null;
+        if (name != null && context.instances().ownerOf(name) == Instances.Owner.THIS) {
+            return context.subscriptions().running(name);
+        }
+        return null;
     }
 
     /** A reload or a renaming can combine queues in a way that no check has seen. */

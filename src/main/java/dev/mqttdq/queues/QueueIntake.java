@@ -63,8 +63,9 @@ final class QueueIntake {
     @Nullable
     String keyOf(BridgeMessage message) throws KeyEvaluationException {
         KeyRule now = rule;
-        return now.expression() == null
-                ? null
-                : now.expression().evaluate(message, now.publisher(), idPrefix + ids.incrementAndGet());
+        if (now.expression() == null) {
+            return null;
+        }
+        return now.expression().evaluate(message, now.publisher(), idPrefix + ids.incrementAndGet());
     }
 }

@@ -217,8 +217,8 @@ final class Replay {
     private void resizeChunk(long tookNanos) {
         long wanted =
                 tookNanos < CHUNK_NANOS / 2 ? 2 * chunkWeight : tookNanos > CHUNK_NANOS ? chunkWeight / 2 : chunkWeight;
-        long most = Math.min(MAX_CHUNK_WEIGHT, target.settings().queue().maxTotalBytes() / 16);
-        chunkWeight = Math.max(MIN_CHUNK_WEIGHT, Math.min(most, wanted));
+        long maxWeight = Math.min(MAX_CHUNK_WEIGHT, target.settings().queue().maxTotalBytes() / 16);
+        chunkWeight = Math.max(MIN_CHUNK_WEIGHT, Math.min(maxWeight, wanted));
     }
 
     private void appendChunk() {

@@ -18,8 +18,9 @@ public record PartitionId(String bridge, int index) {
 
     /** Names the bridge or message queue in a sentence. */
     public String owner() {
-        return bridge.startsWith(QUEUE_PREFIX)
-                ? "queue " + bridge.substring(QUEUE_PREFIX.length())
-                : "bridge " + bridge;
+        if (bridge.startsWith(QUEUE_PREFIX)) {
+            return "queue " + bridge.substring(QUEUE_PREFIX.length());
+        }
+        return "bridge " + bridge;
     }
 }

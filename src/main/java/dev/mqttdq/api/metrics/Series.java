@@ -381,8 +381,8 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
         return set ? 1 : 0;
     }
 
-    private static double limit(long most) {
-        return most == Long.MAX_VALUE ? Double.NaN : most;
+    private static double limit(long limit) {
+        return limit == Long.MAX_VALUE ? Double.NaN : limit;
     }
 
     /** The identity of one line in the Prometheus text format. */

@@ -240,13 +240,12 @@ class ConnectionTestController {
             return new Delay("dead-lettered: " + last, "Fix the cause at the remote, then resend the message");
         }
         String reason = bridge.statusReason();
-        return new Delay(
-                String.format(
-                        Locale.ROOT,
-                        "queued on disk in a backlog of %,d%s",
-                        bridge.counts().enqueue() - bridge.counts().dequeue(),
-                        reason == null ? "" : ": " + reason),
-                reason == null ? "It will be sent after the messages ahead of it" : bridge.advice());
+        long backlog = bridge.counts().enqueue() - bridge.counts().dequeue();
+        String queued = String.format(Locale.ROOT, "queued on disk in a backlog of %,d", backlog);
+        if (reason == null) {
+            return new Delay(queued, "It will be sent after the messages ahead of it");
+        }
+        return new Delay(queued + ": " + reason, bridge.advice());
     }
 
     private static ConnectionSettings session(BrokerSettings broker, ProtocolVersion version, String clientIdPrefix) {

@@ -225,15 +225,15 @@ final class LossForecast implements ConfigurationListener {
 
         /** Adds the settings that drop anything to the causes. */
         private long strictest(DropEstimate partition, Set<String> causes) {
-            long most = 0;
+            long largest = 0;
             for (Map.Entry<String, ToLongFunction<DropEstimate>> limit : bySetting.entrySet()) {
                 long dropped = limit.getValue().applyAsLong(partition);
                 if (dropped > 0) {
                     causes.add(limit.getKey());
                 }
-                most = Math.max(most, dropped);
+                largest = Math.max(largest, dropped);
             }
-            return most;
+            return largest;
         }
     }
 }

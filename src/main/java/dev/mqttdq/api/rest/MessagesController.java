@@ -212,7 +212,10 @@ abstract class MessagesController {
         // The waiting ones go first, because a cancellation dispatches the next message of its group.
         int waiting = deletion.pass(
                 found -> messages.delete(found.stream().map(Found::place).toList()));
-        int cancelled = cancel != null && deletion.skipped > 0 ? deletion.pass(cancel) : 0;
+        int cancelled = 0;
+        if (cancel != null && deletion.skipped > 0) {
+            cancelled = deletion.pass(cancel);
+        }
         log.warn("{}: {} messages ({}) deleted by an operator", name, waiting + cancelled, state);
         if (cancelled > 0) {
             log.warn(

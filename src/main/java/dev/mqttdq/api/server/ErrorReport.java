@@ -30,9 +30,10 @@ public final class ErrorReport extends ErrorReportValve {
 
     /** EMQX's manual has named these routes differently from release to release. */
     private static String queueRoutes(String path) {
-        return path.matches(PluginApi.ROOT + "/(message_queues?|queues|mq)(/.*)?")
-                ? "; use %1$s/queues, %1$s/queue/{name} or %1$s/queues/config".formatted(PluginApi.ROOT)
-                : "";
+        if (path.matches(PluginApi.ROOT + "/(message_queues?|queues|mq)(/.*)?")) {
+            return "; use %1$s/queues, %1$s/queue/{name} or %1$s/queues/config".formatted(PluginApi.ROOT);
+        }
+        return "";
     }
 
     private static String message(HttpStatus status, @Nullable String detail, @Nullable String path) {

@@ -64,9 +64,10 @@ public final class StatefulSetMembership implements Membership {
     }
 
     private static String cause(KubernetesClientException failure) {
-        return failure.getCode() > 0
-                ? "HTTP " + failure.getCode()
-                : NestedExceptionUtils.getMostSpecificCause(failure).toString();
+        if (failure.getCode() > 0) {
+            return "HTTP " + failure.getCode();
+        }
+        return NestedExceptionUtils.getMostSpecificCause(failure).toString();
     }
 
     private static Outlook outlook(String name, int ordinal, @Nullable StatefulSet set) {
@@ -80,9 +81,10 @@ public final class StatefulSetMembership implements Membership {
         if (wanted == 0) {
             return Outlook.stays("StatefulSet %s is scaled to 0: no replica takes over".formatted(name));
         }
-        return ordinal < first || ordinal >= first + wanted
-                ? Outlook.leaves(String.format(
-                        Locale.ROOT, "StatefulSet %s is scaled to %d replicas, which removes this pod", name, wanted))
-                : Outlook.stays("StatefulSet %s keeps this pod".formatted(name));
+        if (ordinal < first || ordinal >= first + wanted) {
+            return Outlook.leaves(String.format(
+                    Locale.ROOT, "StatefulSet %s is scaled to %d replicas, which removes this pod", name, wanted));
+        }
+        return Outlook.stays("StatefulSet %s keeps this pod".formatted(name));
     }
 }

@@ -125,9 +125,10 @@ public final class SharedQueuePeers extends RemoteQueues {
         return registry.serving(queue)
                 .map(definition -> {
                     Member owner = ownership.owner(engine.queueLog(definition.id()));
-                    return owner == null
-                            ? List.copyOf(endpoints.values())
-                            : Stream.ofNullable(endpoints.get(owner)).toList();
+                    if (owner == null) {
+                        return List.copyOf(endpoints.values());
+                    }
+                    return Stream.ofNullable(endpoints.get(owner)).toList();
                 })
                 .orElse(List.of());
     }

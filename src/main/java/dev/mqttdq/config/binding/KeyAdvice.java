@@ -97,10 +97,10 @@ final class KeyAdvice {
             return Optional.empty();
         }
         String key = settings.key("queues" + name.substring("mq".length()));
-        return Optional.of(
-                settings.byKey().containsKey(key) || settings.isGroup(key)
-                        ? "unknown key here; it belongs at '" + key + "'"
-                        : new KeyAdvice(settings, key, value).text());
+        if (settings.byKey().containsKey(key) || settings.isGroup(key)) {
+            return Optional.of("unknown key here; it belongs at '" + key + "'");
+        }
+        return Optional.of(new KeyAdvice(settings, key, value).text());
     }
 
     private Optional<String> foreign() {

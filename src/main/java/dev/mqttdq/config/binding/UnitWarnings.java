@@ -44,10 +44,11 @@ final class UnitWarnings {
         if (BITS.matcher(text).matches()) {
             return Optional.of("is read as %s bytes, not bits; write a capital B".formatted(parsed));
         }
-        return number > 0 && number <= largestImplausibleSize(setting)
-                ? Optional.of(String.format(
-                        Locale.ROOT, "has no unit and is read as %d bytes; add a unit such as B, MB or GB", number))
-                : Optional.empty();
+        if (number > 0 && number <= largestImplausibleSize(setting)) {
+            return Optional.of(String.format(
+                    Locale.ROOT, "has no unit and is read as %d bytes; add a unit such as B, MB or GB", number));
+        }
+        return Optional.empty();
     }
 
     private static Optional<String> ofBareDuration(Setting setting, long number, Duration parsed) {
@@ -55,20 +56,20 @@ final class UnitWarnings {
                 ? Duration.ZERO
                 : (Duration) type(setting).parser().apply(setting.byDefault());
         if (setting.key().endsWith("_s")) {
-            return number % 1_000 == 0 && !usual.isZero() && parsed.compareTo(usual.multipliedBy(FAR_OFF)) >= 0
-                    ? Optional.of("is in seconds and is read as %s; add a unit such as ms or s"
-                            .formatted(DurationFormatterUtils.print(parsed, Style.COMPOSITE)))
-                    : Optional.empty();
+            if (number % 1_000 == 0 && !usual.isZero() && parsed.compareTo(usual.multipliedBy(FAR_OFF)) >= 0) {
+                return Optional.of("is in seconds and is read as %s; add a unit such as ms or s"
+                        .formatted(DurationFormatterUtils.print(parsed, Style.COMPOSITE)));
+            }
+            return Optional.empty();
         }
         boolean implausible = setting.key().endsWith("_ms")
                 ? parsed.multipliedBy(FAR_OFF).compareTo(usual) <= 0
                 : looksLikeSeconds(setting, number, usual);
-        return implausible
-                ? Optional.of(String.format(
-                        Locale.ROOT,
-                        "has no unit and is read as %d milliseconds; add a unit such as ms, s or d",
-                        number))
-                : Optional.empty();
+        if (implausible) {
+            return Optional.of(String.format(
+                    Locale.ROOT, "has no unit and is read as %d milliseconds; add a unit such as ms, s or d", number));
+        }
+        return Optional.empty();
     }
 
     private static boolean looksLikeSeconds(Setting setting, long number, Duration usual) {

@@ -54,9 +54,10 @@ public final class CapacityRules {
 
     /** Negative if there is none. */
     private static long descriptorLimit() {
-        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                ? unix.getMaxFileDescriptorCount()
-                : -1;
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
+            return unix.getMaxFileDescriptorCount();
+        }
+        return -1;
     }
 
     /** The file descriptors that the store, the brokers and HTTP leave for the listener's connections and relays. */

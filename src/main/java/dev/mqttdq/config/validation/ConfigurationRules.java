@@ -251,12 +251,12 @@ public final class ConfigurationRules {
 
     private void checkReceiving(BrokerSettings broker) {
         checkPassword(broker, broker.protoVer(), "proto_ver");
-        long most = MemoryBudget.OF_PROCESS.packetBytes();
-        if (broker.maxPacketSize() > most) {
+        long maximum = MemoryBudget.OF_PROCESS.packetBytes();
+        if (broker.maxPacketSize() > maximum) {
             findings.refuse(
                     broker.key() + ".max_packet_size",
                     ByteSize.format(broker.maxPacketSize()),
-                    "must be at most " + most + " (1/24 of the heap); lower it or raise -Xmx");
+                    "must be at most " + maximum + " (1/24 of the heap); lower it or raise -Xmx");
         }
     }
 
@@ -470,11 +470,11 @@ public final class ConfigurationRules {
 
     private void check(MessageQueuesSettings queues) {
         int declared = queues.declared().size();
-        int most = queues.options().maxQueueCount();
-        if (declared > most) {
+        int maximum = queues.options().maxQueueCount();
+        if (declared > maximum) {
             findings.refuse(
                     "queues.max_queue_count",
-                    most,
+                    maximum,
                     "must be at least the number of declared queues, which is " + declared);
         }
         if (declared > 0 && queues.options().enable() == Switch.OFF) {

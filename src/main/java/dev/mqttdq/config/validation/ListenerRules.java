@@ -68,12 +68,13 @@ final class ListenerRules {
                                 + ".verify requires a certificate of every client, so users and allow_anonymous have no effect; remove them");
             }
         } else if (listener.hasUsers() && !isLoopback && (!ssl.isEnabled() || ssl.requiresClientCertificate())) {
-            findings.warn(Listener.KEY
-                    + (listener.users().isEmpty() ? ".password_file has users who" : ".users")
-                    + " send their passwords in plain text: anyone on the network path can read them; "
-                    + (ssl.isEnabled()
-                            ? "the TLS port accepts only certificates, so give those users one"
-                            : "set ssl.certfile and ssl.keyfile, or address = \"127.0.0.1\""));
+            String users = listener.users().isEmpty() ? ".password_file has users who" : ".users";
+            String remedy = "set ssl.certfile and ssl.keyfile, or address = \"127.0.0.1\"";
+            if (ssl.isEnabled()) {
+                remedy = "the TLS port accepts only certificates, so give those users one";
+            }
+            findings.warn(Listener.KEY + users
+                    + " send their passwords in plain text: anyone on the network path can read them; " + remedy);
         }
         if (!ssl.isEnabled() && TLS_PORTS.contains(listener.port())) {
             findings.warn(Listener.KEY

@@ -15,8 +15,9 @@ public final class ProcessText {
 
     /** The cause and the remedy, as a phrase that follows the name of a corrupted value. */
     public static String problem() {
-        return isUtf8Locale()
-                ? "is corrupted, because it was not valid UTF-8; enter it again in UTF-8"
-                : "is corrupted, because the locale cannot represent its non-ASCII characters; set LC_ALL=C.UTF-8";
+        if (isUtf8Locale()) {
+            return "is corrupted, because it was not valid UTF-8; enter it again in UTF-8";
+        }
+        return "is corrupted, because the locale cannot represent its non-ASCII characters; set LC_ALL=C.UTF-8";
     }
 }

@@ -32,9 +32,10 @@ public sealed interface Resolution permits Resolution.Resolved, Rejection {
         if (named.isPresent()) {
             return new Resolved(named.get(), false);
         }
-        return requested.matches("(?s)\\$(queue|q|share)/.*")
-                ? Rejection.INVALID
-                : ofPlain(requested, queues.get(), acl);
+        if (requested.matches("(?s)\\$(queue|q|share)/.*")) {
+            return Rejection.INVALID;
+        }
+        return ofPlain(requested, queues.get(), acl);
     }
 
     /** A reason names a queue or its filter only to a client that may read it. */

@@ -32,8 +32,8 @@ public final class RecentRefusals {
         } else if (newestFirst.size() > MAX_REFUSALS) {
             Map<Optional<String>, Long> byUser = newestFirst.stream()
                     .collect(Collectors.groupingBy(one -> Optional.ofNullable(one.username()), Collectors.counting()));
-            Long most = Collections.max(byUser.values());
-            removeOldest(one -> most.equals(byUser.get(Optional.ofNullable(one.username()))));
+            Long largest = Collections.max(byUser.values());
+            removeOldest(one -> largest.equals(byUser.get(Optional.ofNullable(one.username()))));
         }
     }
 

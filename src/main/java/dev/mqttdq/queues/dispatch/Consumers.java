@@ -215,9 +215,10 @@ final class Consumers {
     }
 
     private static Collection<Consumer> candidates(Pool pool, Predicate<Consumer> suitable) {
-        return suitable.equals(ANY)
-                ? pool.withRoom
-                : pool.withRoom.stream().filter(suitable).toList();
+        if (suitable.equals(ANY)) {
+            return pool.withRoom;
+        }
+        return pool.withRoom.stream().filter(suitable).toList();
     }
 
     /** 0 for a consumer that receives nothing. */

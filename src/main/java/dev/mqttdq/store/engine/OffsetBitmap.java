@@ -94,9 +94,10 @@ public final class OffsetBitmap {
             return (key << CHUNK_BITS) + found;
         }
         Map.Entry<Long, RoaringBitmap> next = chunks.higherEntry(key);
-        return next == null
-                ? NONE
-                : (next.getKey() << CHUNK_BITS) + next.getValue().first();
+        if (next == null) {
+            return NONE;
+        }
+        return (next.getKey() << CHUNK_BITS) + next.getValue().first();
     }
 
     /** The lowest offset above this one, or {@link #NONE}. */

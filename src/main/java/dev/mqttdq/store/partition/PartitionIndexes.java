@@ -400,7 +400,8 @@ final class PartitionIndexes {
             String key = ownKey;
             boolean resent = false;
             if (rules.use() == Use.LATEST_OF_BRIDGE) {
-                key = Append.isRestored(ownKey) || Append.isReplayed(ownKey) ? null : message.topic();
+                boolean isCopy = Append.isRestored(ownKey) || Append.isReplayed(ownKey);
+                key = isCopy ? null : message.topic();
                 resent = Append.RESENT.equals(StreamKeys.withoutStream(ownKey));
             }
             ToIntFunction<BridgeMessage> priority = rules.priority();

@@ -121,7 +121,11 @@ final class Settlements {
 
     private void settle(long offset, int bytes, Settlement settlement, boolean dispatched) {
         log.settle(offset, bytes);
-        unrecorded.add(settlement, dispatched ? 1 : 0, dispatched ? 0 : 1);
+        if (dispatched) {
+            unrecorded.add(settlement, 1, 0);
+        } else {
+            unrecorded.add(settlement, 0, 1);
+        }
     }
 
     /** The log has lost this many unsettled records of {@code [from, to)}, and an outcome needs its record. */

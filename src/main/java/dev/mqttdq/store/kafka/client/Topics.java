@@ -224,11 +224,12 @@ public final class Topics implements AutoCloseable {
                     .orElse(replicas);
             // Kafka's default of three is enough, however many replicas the messages have.
             int needed = Math.min(replicas, 3);
-            return found >= needed
-                    ? Optional.empty()
-                    : Optional.of("Kafka's topic " + topic + " has a replication factor of " + found
-                            + ", so the failure of one node can stop all bridges and queues; raise it to " + needed
-                            + " with kafka-reassign-partitions");
+            if (found >= needed) {
+                return Optional.empty();
+            }
+            return Optional.of("Kafka's topic " + topic + " has a replication factor of " + found
+                    + ", so the failure of one node can stop all bridges and queues; raise it to " + needed
+                    + " with kafka-reassign-partitions");
         } catch (TopicAuthorizationException | UnknownTopicOrPartitionException e) {
             log.debug("Cannot check the replicas of topic {}", topic, e);
             return Optional.empty();
