@@ -52,8 +52,10 @@ final class Receiver implements Intake {
     private final AtomicLong repeats = new AtomicLong();
     private volatile boolean countsRepeats;
 
-    /** Guarded by the filter. */
+    /** Guarded by the filter, like the next field. */
     private int lastHash;
+
+    private boolean inRun;
 
     /** @param session its session; called on the loop only */
     Receiver(
@@ -212,9 +214,10 @@ final class Receiver implements Intake {
         arrivals.incrementAndGet();
         if (countsRepeats) {
             int hash = 31 * topic.hashCode() + Arrays.hashCode(publish.payload());
-            if (hash == lastHash) {
+            if (hash == lastHash && !inRun) {
                 repeats.incrementAndGet();
             }
+            inRun = hash == lastHash;
             lastHash = hash;
         }
         return true;

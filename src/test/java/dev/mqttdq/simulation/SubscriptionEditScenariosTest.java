@@ -117,6 +117,34 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
+    void aBacklogOfEqualPayloadsIsNotMistakenForDuplicates() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(EAST));
+        site.stop();
+        IntStream.range(0, 900).forEach(any -> site.cloud.publish("a/east/x", "1"));
+        site.begin(down(WHOLE));
+
+        assertThat(receivedFromRemote().size()).isEqualTo(900);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4, 8})
+    void aReloadBetweenPeriodicBurstsEndsItsDuplicatesSoon(int periodSeconds) {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(EAST));
+        for (int cycle = 0; cycle < 7; cycle++) {
+            publishAtRemote(12, ofMillis(100));
+            if (cycle == 3) {
+                site.reload(down(WHOLE));
+            }
+            site.run(ofSeconds(periodSeconds));
+        }
+
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(receivedFromRemote()).containsAll(published);
+    }
+
+    @Test
     void aTrickleAfterALongBacklogMayBeItsRest() {
         site.start(EAST);
         site.stop();

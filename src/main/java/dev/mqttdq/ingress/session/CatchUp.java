@@ -25,6 +25,9 @@ public final class CatchUp {
     /** The silence before a ping, and again after its response. */
     private static final int QUIET_SECONDS = 5;
 
+    /** The silence that separates two bursts. */
+    private static final int PAUSE_SECONDS = 2;
+
     private static final int PING_IGNORED_SECONDS = 20;
     private static final int MAX_READING_SECONDS = 600;
 
@@ -76,6 +79,7 @@ public final class CatchUp {
     private int quietSecondsAfterResponse;
     private int readingSeconds;
     private int lightSeconds;
+    private int secondsSincePause = MAX_READING_SECONDS;
     private int emptyProbes;
     private boolean probing;
     private boolean keptUp;
@@ -133,20 +137,30 @@ public final class CatchUp {
         boolean silent = arrived == 0 && intake.isIdle();
         boolean waitsForDisk = arrived == 0 && context.budget().held() > 0 && !intake.isHolding();
         interruptedSeconds = waitsForDisk ? interruptedSeconds + 1 : 0;
-        // On a slow link, the backlog of a burst or of a stall arrives at the rate of light traffic.
-        boolean mayBeBacklog = arrived >= BACKLOG_RATE || (arrived > 0 && quietSeconds >= QUIET_SECONDS);
-        if (mayBeBacklog || interruptedSeconds >= BRIEF_READING_SECONDS) {
+        if (arrived >= BACKLOG_RATE || interruptedSeconds >= BRIEF_READING_SECONDS) {
+            keptUp = false;
             context.store().setKeptUpAtNanos(subscription.clientId(), null);
             restart();
         } else if (!subscribed || intake.isHolding()) {
+            keptUp = false;
             restart();
         } else {
-            quietSeconds = silent ? quietSeconds + 1 : 0;
-            lightSeconds++;
-            int needed = subscription.source().isLocal() ? SHORT_READING_SECONDS : MAX_READING_SECONDS;
-            if (keptUpRecently() || quietSeconds >= 2 * QUIET_SECONDS || lightSeconds >= needed) {
-                noBacklog();
-            }
+            observeLightTraffic(silent);
+        }
+    }
+
+    private void observeLightTraffic(boolean silent) {
+        quietSeconds = silent ? quietSeconds + 1 : 0;
+        secondsSincePause = quietSeconds >= PAUSE_SECONDS ? 0 : secondsSincePause + 1;
+        lightSeconds++;
+        int needed = subscription.source().isLocal() ? SHORT_READING_SECONDS : MAX_READING_SECONDS;
+        keptUp |= keptUpRecently() || quietSeconds >= 2 * QUIET_SECONDS || lightSeconds >= needed;
+        // On a slow link, the backlog of a burst or of a stall arrives at the rate of light traffic.
+        boolean mayBeBacklog = secondsSincePause > BRIEF_READING_SECONDS && secondsSincePause < needed;
+        if (mayBeBacklog) {
+            context.store().setKeptUpAtNanos(subscription.clientId(), null);
+        } else if (keptUp) {
+            noBacklog();
         }
     }
 

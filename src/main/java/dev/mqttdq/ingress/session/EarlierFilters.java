@@ -42,13 +42,17 @@ final class EarlierFilters {
 
     /** Call it only after the current filters are granted, or messages that match both would be missed. */
     void remove(Round round) {
-        catchUp(round, () -> unsubscribe(round, filters, () -> store.confirmOnly(subscription)));
+        catchUp(round, true, () -> unsubscribe(round, filters, () -> store.confirmOnly(subscription)));
     }
 
-    /** Receives the backlog of the filters that need it, and meanwhile keeps no others subscribed. */
-    void catchUp(Round round, Runnable then) {
+    /**
+     * Receives the backlog of the filters that need it, and meanwhile keeps no others subscribed.
+     *
+     * @param replaced whether the session has new filters, which may overlap these
+     */
+    void catchUp(Round round, boolean replaced, Runnable then) {
         if (!filters.isEmpty() && !move.awaited().isEmpty()) {
-            round.schedule(POLL, () -> catchUp(round, then));
+            round.schedule(POLL, () -> catchUp(round, replaced, then));
             return;
         }
         List<String> wanted = filters.stream().filter(this::needsCatchUp).toList();
@@ -59,7 +63,11 @@ final class EarlierFilters {
         List<String> others =
                 filters.stream().filter(filter -> !wanted.contains(filter)).toList();
         unsubscribe(round, others, () -> {});
-        catchUp.beforeReplacing(round, then);
+        if (replaced) {
+            catchUp.beforeReplacing(round, then);
+        } else {
+            catchUp.beforeUnsubscribe(round, then);
+        }
     }
 
     /** Whether the filter's backlog is still wanted, and waiting for it sends no new message to a wrong remote. */

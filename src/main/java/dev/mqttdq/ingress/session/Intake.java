@@ -15,7 +15,7 @@ public interface Intake {
     /** Starts or stops counting {@link #repeats}, which costs a hash of each payload. */
     void countRepeats(boolean enabled);
 
-    /** The counted messages that had the topic and payload of their predecessor, as overlapping filters cause them. */
+    /** The runs of messages with equal topic and payload. Overlapping filters cause many, a constant sensor few. */
     long repeats();
 
     /** Whether all received messages are stored, and those of the current connection acknowledged. */

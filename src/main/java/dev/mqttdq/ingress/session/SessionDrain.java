@@ -56,7 +56,7 @@ final class SessionDrain {
             round.schedule(POLL, () -> begin(round));
         } else if (catchesUp && !divertsMessages()) {
             new EarlierFilters(subscription, context, catchUp, store.filters(subscription.clientId()))
-                    .catchUp(round, () -> leave(round));
+                    .catchUp(round, false, () -> leave(round));
         } else {
             leave(round);
         }
