@@ -105,7 +105,12 @@ final class ClientSubscriptions {
                 context.reports().refusedSubscription(client, topic, rejection.reason());
                 if (!isLockedOut(topic)) {
                     context.clients()
-                            .refusedSubscription(client.toString(), topic, rejection.reason(), rejection.advice());
+                            .refusedSubscription(
+                                    client.toString(),
+                                    topic,
+                                    queuesMeantBy(topic),
+                                    rejection.reason(),
+                                    rejection.advice());
                 }
                 session.refused(topic, rejection.reason());
                 reason = reason == null ? rejection.reason() : reason;
@@ -190,6 +195,19 @@ final class ClientSubscriptions {
     /** Attaches the new subscriptions; their first messages may arrive immediately. */
     void attachNew() {
         subscriptions.values().forEach(subscription -> subscription.attach(context.subscriptions()));
+    }
+
+    private List<String> queuesMeantBy(String asked) {
+        Optional<QueueTopic> named = QueueTopic.parse(asked);
+        if (named.isPresent()) {
+            return List.of(named.get().name());
+        }
+        return context.subscriptions().groupedQueues().stream()
+                .filter(MessageQueueSettings::servesDevices)
+                .flatMap(queue ->
+                        QueueTopic.ofPlain(queue.name(), asked).filter(topic -> topic.overlaps(queue)).stream())
+                .map(QueueTopic::name)
+                .toList();
     }
 
     private boolean isLockedOut(String asked) {

@@ -385,11 +385,12 @@ class DeviceScenariosTest extends DeviceQueueScenario {
     }
 
     @ParameterizedTest
-    @CsvSource({"other, false", "q, true"})
-    void aRefusedSubscriptionDegradesOnlyTheQueueThatItNames(String queue, boolean degraded) {
+    @CsvSource({"$queue/other, false", "other/+/#, false", "d/+/cmd/#, true", "$queue/q $queue/other, true"})
+    void aRefusedSubscriptionDegradesOnlyTheQueueThatItMeans(String topics, boolean degraded) {
+        more = "queues.declare.other { topic_filter = \"other/+/#\", consumers = devices }";
         allowed = "$queue/q/d/0/#";
         start(DEVICES + ", source = listener");
-        pump.topics = List.of("$queue/" + queue + "/d/1/cmd/#");
+        pump.topics = List.of(topics.split(" "));
         pump.cycle(3, 0);
 
         assertThat(site.listener.clientProblems()).contains("refused the subscription of pump-0");

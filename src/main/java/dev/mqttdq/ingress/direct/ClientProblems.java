@@ -26,10 +26,12 @@ public final class ClientProblems {
 
     private record Group(String kind, boolean degraded, boolean lost) {}
 
-    private record Problem(SourceWarning warning, @Nullable String flow, long atNanos) {}
+    private record Subject(String client, List<String> flows) {}
+
+    private record Problem(SourceWarning warning, List<String> flows, long atNanos) {}
 
     /** Each by client, oldest first. */
-    private final Map<Group, Map<String, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
+    private final Map<Group, Map<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
             .thenComparing(Group::degraded)
             .thenComparing(Group::lost, Comparator.reverseOrder()));
 
@@ -38,15 +40,16 @@ public final class ClientProblems {
     }
 
     public void add(String client, SourceWarning warning, long nowNanos) {
-        add(client, warning, null, nowNanos);
+        add(client, warning, List.of(), nowNanos);
     }
 
-    /** @param flow the only flow that it concerns; null if it may concern any */
-    public synchronized void add(String client, SourceWarning warning, @Nullable String flow, long nowNanos) {
-        Map<String, Problem> group = groups.computeIfAbsent(
+    /** @param flows the flows that it concerns; empty if it may concern any */
+    public synchronized void add(String client, SourceWarning warning, List<String> flows, long nowNanos) {
+        Map<Subject, Problem> group = groups.computeIfAbsent(
                 new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
-        group.remove(client);
-        group.put(client, new Problem(warning, flow, nowNanos));
+        Subject subject = new Subject(client, flows);
+        group.remove(subject);
+        group.put(subject, new Problem(warning, flows, nowNanos));
         if (group.size() > MAX_CLIENTS) {
             group.remove(group.keySet().iterator().next());
         }
@@ -55,7 +58,7 @@ public final class ClientProblems {
     public synchronized void remove(String client, String kind) {
         groups.forEach((group, byClient) -> {
             if (group.kind.equals(kind)) {
-                byClient.remove(client);
+                byClient.keySet().removeIf(subject -> subject.client.equals(client));
             }
         });
     }
@@ -68,7 +71,7 @@ public final class ClientProblems {
     /** The first of the {@link #recent} problems that degrades this flow; null if none does. */
     public synchronized @Nullable SourceWarning degrading(String flow, long nowNanos) {
         return visible(nowNanos)
-                .filter(problem -> problem.flow == null || problem.flow.equals(flow))
+                .filter(problem -> problem.flows.isEmpty() || problem.flows.contains(flow))
                 .map(Problem::warning)
                 .filter(SourceWarning::degraded)
                 .findFirst()

@@ -6,7 +6,6 @@ import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -126,16 +125,14 @@ public final class ClientReports {
         return refusalWarnings.computeIfAbsent(key, any -> new RepeatedWarning(nanoTime));
     }
 
-    public void refusedSubscription(String client, String topic, String reason, String advice) {
+    /** @param queues those that the topic means; without any, the client may depend on a broker to keep publishing */
+    public void refusedSubscription(String client, String topic, List<String> queues, String reason, String advice) {
         String event =
                 "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
         SourceWarning warning =
                 new SourceWarning(ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
-        String flow = QueueTopic.parse(topic)
-                .map(QueueTopic::name)
-                .map(ListenerSources::nameOfQueue)
-                .orElse(null);
-        problems.add(client, warning, flow, nanoTime.getAsLong());
+        List<String> flows = queues.stream().map(ListenerSources::nameOfQueue).toList();
+        problems.add(client, warning, flows, nanoTime.getAsLong());
     }
 
     /** The subscription is granted, because its queue may still be created or changed. */
