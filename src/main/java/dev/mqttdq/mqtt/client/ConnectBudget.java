@@ -168,11 +168,28 @@ final class ConnectBudget {
         if (connects.size() >= limit) {
             allowedAt =
                     connects.stream().skip(connects.size() - limit).findFirst().orElseThrow() + MINUTE_NANOS;
-        } else if (subscribes && connects.size() * 2 >= limit) {
-            // Its queue may overflow in one long gap, so the second half of the connects is spread over the minute.
-            allowedAt = connects.getLast() + 2 * MINUTE_NANOS / (limit + 1);
+        } else if (subscribes && !connects.isEmpty()) {
+            allowedAt = connects.getLast() + spacingNanos(limit);
         }
         return Duration.ofNanos(Math.max(0, allowedAt - now));
+    }
+
+    /**
+     * A subscriber's queue may overflow in one long gap. So once half of a minute's connects are used, the others are
+     * spread over the rest of that minute.
+     */
+    private long spacingNanos(int limit) {
+        long spacing = 0;
+        int used = connects.size();
+        for (long minuteStart : connects) {
+            if (used * 2 < limit) {
+                break;
+            }
+            long rest = minuteStart + MINUTE_NANOS - connects.getLast();
+            spacing = Math.max(spacing, rest / (limit - used + 1));
+            used--;
+        }
+        return spacing;
     }
 
     /** The wait before any CONNECT may be sent. */
