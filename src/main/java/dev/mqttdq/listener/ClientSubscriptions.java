@@ -235,7 +235,8 @@ final class ClientSubscriptions {
     Map<String, Options> kept() {
         Map<String, Options> all = new LinkedHashMap<>(2);
         subscriptions.forEach((topic, subscription) -> all.put(topic, subscription.options()));
-        return all;
+        // A device usually has one, for which the copy is far smaller. Several need their order.
+        return all.size() == 1 ? Map.copyOf(all) : all;
     }
 
     /** Applies changed rules. Returns false if they deny a subscription. */

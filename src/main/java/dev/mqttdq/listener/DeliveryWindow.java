@@ -11,6 +11,7 @@ import dev.mqttdq.queues.placement.Relays;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.mqtt.MqttReasonCodes;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -70,7 +71,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     private boolean closed;
 
     /** Guarded by this. */
-    private final Map<QueueSubscription, Runnable> waiting = new LinkedHashMap<>();
+    private Map<QueueSubscription, Runnable> waiting = Collections.emptyMap();
 
     /** The number of messages not yet written to the socket; guarded by this. */
     private int unwritten;
@@ -91,7 +92,9 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
         this.channel = channel;
         client = session.name();
         packetIds = session.packetIds();
-        resumable = new HashMap<>(session.unacknowledged());
+        // The shared empty map takes no memory for each device and, unlike Map.of(), allows remove.
+        resumable =
+                session.unacknowledged().isEmpty() ? Collections.emptyMap() : new HashMap<>(session.unacknowledged());
         maximumPacketSize = request.maximumPacketSize();
         unsent = context.unsent();
         reports = context.reports();
@@ -149,6 +152,9 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             }
             if (packetId == 0 || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
                 // Several instances may have messages for this subscription.
+                if (waiting.isEmpty()) {
+                    waiting = new LinkedHashMap<>(2);
+                }
                 waiting.merge(subscription, onCapacity, (one, other) -> () -> {
                     one.run();
                     other.run();

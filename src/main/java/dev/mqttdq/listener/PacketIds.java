@@ -28,19 +28,22 @@ final class PacketIds {
     private static final int VERSION = 1;
     private static final int MIN_RETIRED = 1_000;
 
+    /** Stands for each empty set, so that an idle device has none. It is never changed. */
+    private static final BitSet NONE = new BitSet(0);
+
     private final int firstId;
 
     /** The retired IDs by position, which is the distance from {@link #firstId}. */
-    private BitSet retired = new BitSet(0);
+    private BitSet retired = NONE;
 
     /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
-    private BitSet retiredEarlier = new BitSet(0);
+    private BitSet retiredEarlier = NONE;
 
     /**
      * The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client
      * has left it.
      */
-    private BitSet taken = new BitSet(0);
+    private BitSet taken = NONE;
 
     private int position;
 
@@ -107,15 +110,23 @@ final class PacketIds {
     }
 
     synchronized void sent(int id) {
-        taken.set(positionOf(id));
+        taken = with(taken, id);
     }
 
     synchronized void acknowledged(int id) {
-        taken.clear(positionOf(id));
+        if (taken.get(positionOf(id))) {
+            taken.clear(positionOf(id));
+        }
         if (taken.isEmpty()) {
             // A BitSet never shrinks, and would keep up to 512 bytes for each idle device.
-            taken = new BitSet(0);
+            taken = NONE;
         }
+    }
+
+    private BitSet with(BitSet ids, int id) {
+        BitSet result = ids.isEmpty() ? new BitSet(0) : ids;
+        result.set(positionOf(id));
+        return result;
     }
 
     private boolean widen() {
@@ -128,10 +139,10 @@ final class PacketIds {
     synchronized void retire(Collection<Integer> ids) {
         if (retired.cardinality() >= MIN_RETIRED) {
             retiredEarlier = retired;
-            retired = new BitSet(0);
+            retired = NONE;
         }
         // The limit leaves IDs to use, whatever the window is.
-        ids.stream().limit(DeliveryWindow.LARGEST / 3).forEach(id -> retired.set(positionOf(id)));
-        ids.forEach(id -> taken.clear(positionOf(id)));
+        ids.stream().limit(DeliveryWindow.LARGEST / 3).forEach(id -> retired = with(retired, id));
+        ids.forEach(this::acknowledged);
     }
 }

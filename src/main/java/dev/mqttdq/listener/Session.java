@@ -38,7 +38,10 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     private final PacketIds packetIds;
     private final StallTimer stalls;
     private final PublishQueue publishes;
-    private final RepeatedPublishes repeats;
+
+    /** Null until the client publishes. */
+    private @Nullable RepeatedPublishes repeats;
+
     private @Nullable ClientHandler connection;
     private Map<String, Options> subscriptions = Map.of();
     private Map<String, Integer> unacknowledged = Map.of();
@@ -70,7 +73,6 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
                 this,
                 Destination.ofUsername(name.username()),
                 context.limits().stalled());
-        repeats = new RepeatedPublishes(context.limits().window());
     }
 
     ClientName name() {
@@ -104,6 +106,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     }
 
     RepeatedPublishes repeats() {
+        if (repeats == null) {
+            repeats = new RepeatedPublishes(context.limits().window());
+        }
         return repeats;
     }
 
@@ -138,7 +143,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
             subscriptions = Map.of();
             unacknowledged = Map.of();
         }
-        repeats.connected(resumed);
+        if (repeats != null) {
+            repeats.connected(resumed);
+        }
         InboundPublish message = request.will();
         if (message != null && !isAllowed(message.topic())) {
             deniedWillTopic = Printable.of(message.topic());
@@ -186,7 +193,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         if (expiry.isZero()) {
             subscriptions = Map.of();
             unacknowledged = Map.of();
-            repeats.connected(false);
+            if (repeats != null) {
+                repeats.connected(false);
+            }
         }
         stalls.cancelIfIdle();
         publishes.connectionClosed();
@@ -300,7 +309,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
 
     @Override
     public void progressed() {
-        repeats.forgetStored();
+        if (repeats != null) {
+            repeats.forgetStored();
+        }
         ifConnected(client -> client.publishes().acknowledge());
     }
 

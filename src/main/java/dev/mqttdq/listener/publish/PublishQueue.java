@@ -88,7 +88,7 @@ public final class PublishQueue {
     private final Deque<QueuedPublish> waiting = new ArrayDeque<>(1);
 
     /** The target that each destination's batches went to. It is looked up again only when no batch is in flight. */
-    private final Map<Destination, PublishTarget> inUse = new LinkedHashMap<>(2);
+    private Map<Destination, PublishTarget> inUse = Map.of();
 
     /** The barrier that is in flight; null if there is none. */
     private @Nullable QueuedPublish barrier;
@@ -193,7 +193,7 @@ public final class PublishQueue {
      */
     private boolean hasStableTargets() {
         if (batchesInFlight == 0) {
-            inUse.clear();
+            inUse = Map.of();
         }
         for (Map.Entry<Destination, PublishTarget> used : inUse.entrySet()) {
             if (!used.getValue().equals(routing.target(used.getKey(), fixed == null))) {
@@ -276,6 +276,9 @@ public final class PublishQueue {
 
     private @Nullable Destination firstUnavailable(List<Destination> destinations, String topic) {
         for (Destination destination : destinations) {
+            if (inUse.isEmpty()) {
+                inUse = new LinkedHashMap<>(2);
+            }
             PublishTarget target = inUse.computeIfAbsent(destination, one -> routing.target(one, fixed == null));
             if (!takes(target, topic)) {
                 return destination;

@@ -9,9 +9,9 @@ public final class MessageRate {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(PERIOD_SECONDS);
 
     private long total;
-    private long period;
-    private long inPeriod;
-    private long inPreviousPeriod;
+    private int period;
+    private int inPeriod;
+    private int inPreviousPeriod;
 
     public void count(long nowNanos) {
         advance(nowNanos);
@@ -30,7 +30,7 @@ public final class MessageRate {
     }
 
     private void advance(long nowNanos) {
-        long now = Math.floorDiv(nowNanos, PERIOD_NANOS);
+        int now = (int) Math.floorDiv(nowNanos, PERIOD_NANOS);
         if (now != period) {
             inPreviousPeriod = now == period + 1 ? inPeriod : 0;
             inPeriod = 0;

@@ -35,7 +35,7 @@ public final class Consumer {
     private QueueTopic.@Nullable Target target;
 
     /** In the order of sending. */
-    private final Set<Sent> inflight = new LinkedHashSet<>();
+    private final Set<Sent> inflight = new LinkedHashSet<>(2);
 
     /** Deliveries that have timed out, by their number. They count against the window until the client responds. */
     private final TreeMap<Long, Sent> overdue = new TreeMap<>();
