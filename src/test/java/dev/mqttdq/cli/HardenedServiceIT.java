@@ -81,7 +81,8 @@ class HardenedServiceIT {
         }
         assertThat(run(ExitCode.OK, delete + " --dead --topic=#")).startsWith("Deleted 0 ");
         assertThat(run(ExitCode.OK, delete + " --topic=jobs/b")).startsWith("Deleted 3 ");
-        assertThat(run(ExitCode.OK, delete + " --id=0-0 --id=0-99")).startsWith("Deleted 1 of 2 ");
+        assertThat(run(ExitCode.OK, delete + " --id=0-0 --id=0-99"))
+                .isEqualTo("Deleted 0-0: jobs/a\nDeleted 1 of 2 messages.\n");
         assertThat(run(ExitCode.OK, delete + " --topic=#")).startsWith("Deleted 2 ");
     }
 
