@@ -271,9 +271,9 @@ class HostileClientsIT {
 
     @Test
     void closesAFloodingClientThatDoesNotReadResponses() {
-        // Of each kind some, and most of that which takes least work.
+        // Each kind of request. Refused subscriptions get long responses, which fill the socket buffers soonest.
         String allKinds = "c0 00 82 0a 00 01 00 00 04 24 71 2f 61 01 a2 09 00 01 00 00 04 24 71 2f 61"
-                + " 32 06 00 01 74 00 05 00".repeat(17);
+                + " 32 06 00 01 74 00 05 00" + " 82 07 00 01 00 00 01 74 01".repeat(17);
         try (WireClient client = WireClient.openWithReceiveBuffer(4096, fixture.port())) {
             client.connect(
                     connect -> connect.protocolVersion(MqttVersion.MQTT_5).clientId("flood"));
