@@ -137,7 +137,7 @@ final class LoginLimit {
                 && (checking || (!others.isEmpty() && !besideEstablished));
         if (suspected && !imposed && !checking && now - nextCheckNanos >= 0) {
             // An ACL is sure to allow this ID, but a session under it must not be touched.
-            beginCheck(lost.settings.sessionExpiry().isZero() ? lost.settings.clientId() : null);
+            beginCheck(lost.settings.sessionExpiry().isZero() ? lost.settings : null);
         }
         return suspected;
     }
@@ -206,9 +206,10 @@ final class LoginLimit {
         });
     }
 
-    /** @param clientId for the second connection; null for that of a probe */
-    private void beginCheck(@Nullable String clientId) {
+    /** @param lost the connection whose client ID the second one borrows; null for that of a probe */
+    private void beginCheck(@Nullable ConnectionSettings lost) {
         checking = true;
+        String clientId = lost == null ? null : lost.clientId();
         // A slow link may need longer to become idle.
         after(capped(QUIET.multipliedBy(1L + inconclusiveChecks)), () -> {
             List<Watched> open =
@@ -216,7 +217,7 @@ final class LoginLimit {
             ConnectionSettings second = open.size() == 1 ? secondConnection(open.get(0).settings, clientId) : null;
             if (second != null) {
                 // Outside this lock, because the watch calls this class under its own.
-                ioThread.schedule(Duration.ZERO, () -> openIfAllowed(open.get(0), second));
+                ioThread.schedule(Duration.ZERO, () -> openIfAllowed(open.get(0), second, lost));
             } else {
                 endCheck(Result.UNKNOWN);
             }
@@ -231,8 +232,13 @@ final class LoginLimit {
     }
 
     /** All users wait for a check, so it must not wait for the limit on connects. */
-    private void openIfAllowed(Watched first, ConnectionSettings second) {
-        boolean allowed = ioThread.watch(broker).tryConnect(second);
+    private void openIfAllowed(Watched first, ConnectionSettings second, @Nullable ConnectionSettings lost) {
+        // The budget of a pooled connection cannot be found by its client ID alone.
+        ConnectionSettings charged = second;
+        if (lost != null && lost.clientId().equals(second.clientId())) {
+            charged = lost;
+        }
+        boolean allowed = ioThread.watch(broker).tryConnect(charged);
         synchronized (this) {
             if (allowed) {
                 new Check(first, second).second.connect();
