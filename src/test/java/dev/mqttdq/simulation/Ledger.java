@@ -432,6 +432,10 @@ final class Ledger {
         trace.add(message.route + " settled " + message);
         Route route = routes.apply(message.route);
         message.settlements++;
+        Message newestValue = newestStored.getOrDefault(message.topic, message);
+        if (route.keepsLatest() && newestValue.id > message.id && isOverflowing(route, log)) {
+            newestValue.overflowingAt = scheduler.nanoTime();
+        }
         message.dropUndone = route.batched() && route.receipts() && message.settlements > message.writes;
         counters(message.route).settled(message);
         if (route.batched()) {
@@ -475,7 +479,7 @@ final class Ledger {
             dropped(message, Event.REPLACED);
         } else if (isTooOld(message, route)) {
             dropped(message, Event.TOO_OLD);
-        } else if (isOverflowing(route, log)) {
+        } else if (isOverflowing(route, log) || message.overflowingAt == scheduler.nanoTime()) {
             dropped(message, Event.OVERFLOW);
         } else if (!route.keepsDeadLetters() && hasFailed(message, route)) {
             dropped(message, Event.GIVEN_UP);

@@ -87,6 +87,12 @@ final class Message {
 
     /** Its queue has exceeded the limit while it waited there. */
     boolean overLimit;
+
+    /**
+     * When an older value of its topic left a partition that was over its limit. A drop first settles such values in
+     * flight, which can bring the partition below the limit.
+     */
+    long overflowingAt = -1;
     /** Its settlement may have waited for the disk, long after the acknowledgement. */
     boolean settledLate;
     /** A copy of it was in a batch without receipts that later ones may have passed. */
