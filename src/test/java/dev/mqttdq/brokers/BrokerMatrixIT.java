@@ -202,7 +202,8 @@ class BrokerMatrixIT {
     }
 
     private static void assertAllArrive(String phase, Map<String, CountedTraffic> bridges, ServiceProcess service) {
-        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofSeconds(90))
+        // NATS can pause for 30 s after each 1,024 messages.
+        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofMinutes(3))
                 .untilAsserted(() -> assertThat(traffic.missing())
                         .as(
                                 "missing after %s at bridge %s, %s",

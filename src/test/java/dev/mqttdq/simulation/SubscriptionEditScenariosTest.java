@@ -144,6 +144,24 @@ class SubscriptionEditScenariosTest {
         assertThat(receivedFromRemote()).containsAll(published);
     }
 
+    /** NATS pauses like this if a session has several filters. */
+    @Test
+    void aLongBacklogMayContinueAfterAPauseOfThirtySeconds() {
+        String legacy = "local.proto_ver = v4";
+        site.local.maxInflight = 100;
+        site.start(EAST + legacy);
+        site.stop();
+        site.begin(WHOLE + legacy);
+        for (int part = 0; part < 2; part++) {
+            publish(1_024, 1);
+            site.run(ofSeconds(35));
+            assertThat(site.local.filtersOf("mqtt-dq-one")).contains("a/east/#");
+        }
+
+        site.run(ofSeconds(30));
+        assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
+    }
+
     @Test
     void aTrickleAfterALongBacklogMayBeItsRest() {
         site.start(EAST);

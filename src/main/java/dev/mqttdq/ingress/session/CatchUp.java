@@ -49,6 +49,9 @@ public final class CatchUp {
     /** After this many messages, empty probes show nothing: NATS can slow to a trickle after its first 1,024. */
     private static final int LONG_BACKLOG = 1_000;
 
+    /** The default {@code ack_wait} of NATS is 30 s. */
+    private static final int MAX_REDELIVERY_SECONDS = 40;
+
     /** Half of a common queue limit. Overlapping filters double the traffic, which a slow link may not carry. */
     private static final int MAX_REPEATS = 500;
 
@@ -81,6 +84,8 @@ public final class CatchUp {
     private int lightSeconds;
     private int secondsSincePause = MAX_READING_SECONDS;
     private int emptyProbes;
+    private long receivedWindows;
+    private int redeliverySeconds;
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
@@ -262,11 +267,23 @@ public final class CatchUp {
         }
         long arrived = intake.arrivals() - lastArrivals;
         lastArrivals += arrived;
+        expectRedelivery();
         if (arrived == 0 && intake.isIdle()) {
-            return staysSilent(connection);
+            return staysSilent(connection) && redeliverySeconds == 0;
         }
         countReading(arrived, connection);
         return hasReadLongEnough();
+    }
+
+    /** NATS, which lacks MQTT 5, sends what exceeds a session's window of 1,024 only at its next redelivery. */
+    private void expectRedelivery() {
+        long windows = intake.arrivals() / LONG_BACKLOG;
+        if (windows > receivedWindows && context.store().usedLegacyProtocol(subscription.clientId())) {
+            redeliverySeconds = MAX_REDELIVERY_SECONDS;
+        } else if (redeliverySeconds > 0) {
+            redeliverySeconds--;
+        }
+        receivedWindows = windows;
     }
 
     /** Silence alone could be a hung broker or a stalled link, so it must continue after the response to a ping. */

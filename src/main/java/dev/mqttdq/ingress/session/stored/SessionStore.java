@@ -215,7 +215,7 @@ public final class SessionStore {
     }
 
     /** Whether the session's last connection used a version before MQTT 5. */
-    boolean usedLegacyProtocol(String key) {
+    public boolean usedLegacyProtocol(String key) {
         return legacyProtocols.get(key) != null;
     }
 
