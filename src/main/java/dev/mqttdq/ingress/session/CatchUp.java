@@ -278,7 +278,9 @@ public final class CatchUp {
     /** NATS, which lacks MQTT 5, sends what exceeds a session's window of 1,024 only at its next redelivery. */
     private void expectRedelivery() {
         long windows = intake.arrivals() / LONG_BACKLOG;
-        if (windows > receivedWindows && context.store().usedLegacyProtocol(subscription.clientId())) {
+        boolean mayBeNats = context.store().usedLegacyProtocol(subscription.clientId())
+                && !context.store().keepsBacklog(subscription.source().server());
+        if (windows > receivedWindows && mayBeNats) {
             redeliverySeconds = MAX_REDELIVERY_SECONDS;
         } else if (redeliverySeconds > 0) {
             redeliverySeconds--;
