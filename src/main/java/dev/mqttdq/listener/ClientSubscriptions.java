@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.consume.Rejection;
 import dev.mqttdq.listener.consume.Resolution;
+import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueTopic;
@@ -204,8 +205,10 @@ final class ClientSubscriptions {
         }
         return context.subscriptions().groupedQueues().stream()
                 .filter(MessageQueueSettings::servesDevices)
-                .flatMap(queue ->
-                        QueueTopic.ofPlain(queue.name(), asked).filter(topic -> topic.overlaps(queue)).stream())
+                .flatMap(queue -> QueueTopic.ofPlain(queue.name(), asked)
+                        .filter(topic -> topic.targetIn(queue).isPresent()
+                                || new FilterLevels(queue.topicFilter().value()).covers(new FilterLevels(asked)))
+                        .stream())
                 .map(QueueTopic::name)
                 .toList();
     }

@@ -385,7 +385,13 @@ class DeviceScenariosTest extends DeviceQueueScenario {
     }
 
     @ParameterizedTest
-    @CsvSource({"$queue/other, false", "other/+/#, false", "d/+/cmd/#, true", "$queue/q $queue/other, true"})
+    @CsvSource({
+        "$queue/other, false",
+        "other/+/#, false",
+        "+/0/status, true",
+        "d/+/cmd/#, true",
+        "$queue/q $queue/other, true"
+    })
     void aRefusedSubscriptionDegradesOnlyTheQueueThatItMeans(String topics, boolean degraded) {
         more = "queues.declare.other { topic_filter = \"other/+/#\", consumers = devices }";
         allowed = "$queue/q/d/0/#";
