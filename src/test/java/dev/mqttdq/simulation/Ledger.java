@@ -149,7 +149,10 @@ final class Ledger {
     void sentBySource(Message message, boolean redelivery) {
         duplicates.mayStoreAgain(message);
         counters(message.route).sentBySource();
-        sentOfDisabledBridges += DISABLED.equals(message.excuse) ? 1 : 0;
+        // The retained copy of a delivered message has no excuse.
+        if (DISABLED.equals(message.excuse) || purging.contains(message.route)) {
+            sentOfDisabledBridges++;
+        }
         if (redelivery) {
             reach.occurred(Event.REDELIVERY_BY_SOURCE);
         }
