@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.ingress.session.Intake;
+import dev.mqttdq.ingress.session.OverlapDuplicates;
 import dev.mqttdq.ingress.session.RetainedMessages;
 import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.ingress.session.SessionContext;
@@ -21,7 +22,6 @@ import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -49,13 +49,7 @@ final class Receiver implements Intake {
     private final HeldArrivals output;
     private final AtomicLong arrivals = new AtomicLong();
     private volatile @Nullable AckSequence acknowledgements;
-    private final AtomicLong repeats = new AtomicLong();
-    private volatile boolean countsRepeats;
-
-    /** Guarded by the filter, like the next field. */
-    private int lastHash;
-
-    private boolean inRun;
+    private volatile @Nullable OverlapDuplicates duplicates;
 
     /** @param session its session; called on the loop only */
     Receiver(
@@ -86,14 +80,8 @@ final class Receiver implements Intake {
     }
 
     @Override
-    public void countRepeats(boolean enabled) {
-        repeats.set(0);
-        countsRepeats = enabled;
-    }
-
-    @Override
-    public long repeats() {
-        return repeats.get();
+    public void watchFor(@Nullable OverlapDuplicates detector) {
+        duplicates = detector;
     }
 
     @Override
@@ -212,13 +200,9 @@ final class Receiver implements Intake {
             return false;
         }
         arrivals.incrementAndGet();
-        if (countsRepeats) {
-            int hash = 31 * topic.hashCode() + Arrays.hashCode(publish.payload());
-            if (hash == lastHash && !inRun) {
-                repeats.incrementAndGet();
-            }
-            inRun = hash == lastHash;
-            lastHash = hash;
+        OverlapDuplicates detector = duplicates;
+        if (detector != null) {
+            detector.received(topic, publish.payload());
         }
         return true;
     }

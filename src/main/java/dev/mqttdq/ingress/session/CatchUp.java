@@ -2,11 +2,13 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -52,9 +54,6 @@ public final class CatchUp {
     /** The default {@code ack_wait} of NATS is 30 s. */
     private static final int MAX_REDELIVERY_SECONDS = 40;
 
-    /** Half of a common queue limit. Overlapping filters double the traffic, which a slow link may not carry. */
-    private static final int MAX_REPEATS = 500;
-
     /** Messages per second from which a held session could soon overflow. Its window hides a higher rate. */
     private static final int OVERFLOWING_RATE = 3;
 
@@ -89,6 +88,7 @@ public final class CatchUp {
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
+    private @Nullable OverlapDuplicates duplicates;
 
     public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.subscription = subscription;
@@ -118,11 +118,14 @@ public final class CatchUp {
                 () -> sampleEachSecond(round, done));
     }
 
-    /** The same for filters that the session's new ones may overlap. */
-    void beforeReplacing(Round round, Runnable done) {
-        intake.countRepeats(!subscription.source().isLocal());
+    /** The same for filters that the session's new ones may overlap. A slow link may not carry the doubled traffic. */
+    void beforeReplacing(Round round, TopicFilters earlier, Runnable done) {
+        duplicates = subscription.source().isLocal()
+                ? null
+                : new OverlapDuplicates(earlier, subscription.wanted().filter());
+        intake.watchFor(duplicates);
         beforeUnsubscribe(round, () -> {
-            intake.countRepeats(false);
+            intake.watchFor(null);
             done.run();
         });
     }
@@ -350,7 +353,7 @@ public final class CatchUp {
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        boolean mayOverflow = hasReadBriefly() && intake.repeats() >= MAX_REPEATS;
+        boolean mayOverflow = hasReadBriefly() && duplicates != null && duplicates.areArriving();
         if (!keepsUp && !mayOverflow && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }

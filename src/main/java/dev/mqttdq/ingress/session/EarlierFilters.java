@@ -64,7 +64,7 @@ final class EarlierFilters {
                 filters.stream().filter(filter -> !wanted.contains(filter)).toList();
         unsubscribe(round, others, () -> {});
         if (replaced) {
-            catchUp.beforeReplacing(round, then);
+            catchUp.beforeReplacing(round, LocalSubscription.withoutShareGroup(wanted), then);
         } else {
             catchUp.beforeUnsubscribe(round, then);
         }

@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.mqtt.MessageListener;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The receiving side of a session. Called on the loop. */
 public interface Intake {
@@ -12,11 +13,8 @@ public interface Intake {
     /** The number of messages received so far, over all connections. */
     long arrivals();
 
-    /** Starts or stops counting {@link #repeats}, which costs a hash of each payload. */
-    void countRepeats(boolean enabled);
-
-    /** The runs of messages with equal topic and payload. Overlapping filters cause many, a constant sensor few. */
-    long repeats();
+    /** Shows each message to the detector, which costs a hash of its payload. Null stops that. */
+    void watchFor(@Nullable OverlapDuplicates duplicates);
 
     /** Whether all received messages are stored, and those of the current connection acknowledged. */
     boolean isIdle();

@@ -1,0 +1,63 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.message.TopicFilters;
+import java.util.Arrays;
+
+/**
+ * Recognizes the duplicates that an old and a new filter cause. They were published after the edit, so the backlog has
+ * ended when they arrive. A sensor repeats values too, but only duplicates make nearly every run of equal messages even
+ * in length. Fed on the connection's thread, and read on the session's loop.
+ */
+public final class OverlapDuplicates {
+
+    /** Enough to know that the publishers do not send everything twice themselves. */
+    private static final int TELLING_ODD_RUNS = 10;
+
+    private static final int EVEN_RUNS_AFTER_ODD = 100;
+
+    /** Without odd runs, the pairs must exceed a common queue limit of 1,000. */
+    private static final int EVEN_RUNS_ALONE = 500;
+
+    /** Concurrent publishers separate a few pairs, so an odd run does not reset the score. */
+    private static final int ODD_RUN_PENALTY = 2;
+
+    private final TopicFilters earlier;
+    private final TopicFilters current;
+    private int runHash;
+    private long runLength;
+    private long oddRuns;
+    private long score;
+    private volatile boolean arriving;
+
+    OverlapDuplicates(TopicFilters earlier, TopicFilters current) {
+        this.earlier = earlier;
+        this.current = current;
+    }
+
+    public void received(String topic, byte[] payload) {
+        if (!earlier.matches(topic) || !current.matches(topic)) {
+            return;
+        }
+        int hash = 31 * topic.hashCode() + Arrays.hashCode(payload);
+        if (hash != runHash && runLength > 0) {
+            endRun();
+        }
+        runHash = hash;
+        runLength++;
+    }
+
+    private void endRun() {
+        if (runLength % 2 == 0) {
+            score++;
+        } else {
+            oddRuns++;
+            score = Math.max(0, score - ODD_RUN_PENALTY);
+        }
+        runLength = 0;
+        arriving = score >= (oddRuns >= TELLING_ODD_RUNS ? EVEN_RUNS_AFTER_ODD : EVEN_RUNS_ALONE);
+    }
+
+    boolean areArriving() {
+        return arriving;
+    }
+}
