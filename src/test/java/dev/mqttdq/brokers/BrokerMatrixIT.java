@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("brokers")
 class BrokerMatrixIT {
 
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int BURST = 10_000;
     private static final int DURING_OUTAGE = 2_000;
 
@@ -100,7 +101,7 @@ class BrokerMatrixIT {
                 }
                 from.publish(ABOVE_OFFLINE_LIMIT);
                 try (ServiceProcess service = builder.start().awaitReady()) {
-                    await().atMost(Duration.ofSeconds(90))
+                    await().atMost(TIMEOUT)
                             .untilAsserted(() -> assertThat(
                                             from.missing() == 0
                                                     ? "all arrived"
@@ -117,7 +118,8 @@ class BrokerMatrixIT {
     /** NATS and Artemis discard the backlog of a filter on UNSUBSCRIBE. Each edit has its own bridge. */
     @ParameterizedTest
     @MethodSource("backlogs")
-    void anEditWhileStoppedKeepsTheBacklog(Function<Path, TestBroker> factory, int backlog, @TempDir Path directory)
+    void anEditWhileStoppedKeepsTheBacklog(
+            Function<Path, TestBroker> factory, int backlog, Duration timeout, @TempDir Path directory)
             throws Exception {
         try (TestBroker broker = factory.apply(directory);
                 Mosquitto reference = Mosquitto.started()) {
@@ -153,7 +155,8 @@ class BrokerMatrixIT {
                     traffic.publish(backlog);
                 }
                 try (ServiceProcess second = service.apply(after).start().awaitReady()) {
-                    assertAllArrive("the edit", edits, second);
+
+                    assertAllArrive("the edit", edits, second, timeout);
                 }
             }
         }
@@ -162,8 +165,11 @@ class BrokerMatrixIT {
     /** Each broker with a backlog that its default limit allows. */
     static Stream<Arguments> backlogs() {
         return brokers()
-                .map(broker ->
-                        Arguments.of(broker, List.of("NATS", "Artemis").contains(broker.getName()) ? 5_000 : 900));
+                .map(broker -> Arguments.of(
+                        broker,
+                        List.of("NATS", "Artemis").contains(broker.getName()) ? 5_000 : 900,
+                        // NATS can pause for 30 s after each 1,024 messages.
+                        broker.getName().equals("NATS") ? Duration.ofMinutes(3) : TIMEOUT));
     }
 
     private static String bridge(String name, String... filters) {
@@ -202,8 +208,12 @@ class BrokerMatrixIT {
     }
 
     private static void assertAllArrive(String phase, Map<String, CountedTraffic> bridges, ServiceProcess service) {
-        // NATS can pause for 30 s after each 1,024 messages.
-        bridges.forEach((bridge, traffic) -> await().atMost(Duration.ofMinutes(3))
+        assertAllArrive(phase, bridges, service, TIMEOUT);
+    }
+
+    private static void assertAllArrive(
+            String phase, Map<String, CountedTraffic> bridges, ServiceProcess service, Duration timeout) {
+        bridges.forEach((bridge, traffic) -> await().atMost(timeout)
                 .untilAsserted(() -> assertThat(traffic.missing())
                         .as(
                                 "missing after %s at bridge %s, %s",

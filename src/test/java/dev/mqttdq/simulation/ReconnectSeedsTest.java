@@ -15,6 +15,8 @@ class ReconnectSeedsTest {
     @CsvSource({
         "106000001029, an idle user of a shared connection first in line for a retry",
         "106200000206, a check for a connection limit with the client ID of a pooled connection",
+        "106300000088, an overflow that first settles superseded values in flight",
+        "106300000420, retained copies of a disabled bridge in a shared session",
         "134000000419, poison on every topic with two connects for each session",
         "135000000611, a rate-limited drain after a ban",
         "136000000583, a persistent session at AWS on a flapping link",
