@@ -151,10 +151,11 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
                 packetId = packetIds.next(inflight::containsKey);
             }
             if (packetId == 0 || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
-                // Several instances may have messages for this subscription.
+
                 if (waiting.isEmpty()) {
                     waiting = new LinkedHashMap<>(2);
                 }
+                // Several instances may have messages for this subscription.
                 waiting.merge(subscription, onCapacity, (one, other) -> () -> {
                     one.run();
                     other.run();
