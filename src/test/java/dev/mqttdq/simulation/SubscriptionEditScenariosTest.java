@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -127,6 +128,31 @@ class SubscriptionEditScenariosTest {
         assertThat(receivedFromRemote().size()).isEqualTo(900);
     }
 
+    @Test
+    void aBacklogWithShortRunsOfEqualPayloadsIsNotMistakenForDuplicates() {
+        limitRemoteSource(ofMillis(300));
+        site.cloud.loses = (clientId, message) -> false;
+        site.start(down(EAST));
+        site.stop();
+        new Random(1).ints(3_000, 0, 2).forEach(state -> site.cloud.publish("a/east/x", "" + state));
+        site.begin(down(WHOLE));
+        site.run(Duration.ofMinutes(2));
+
+        assertThat(receivedFromRemote().size()).isEqualTo(3_000);
+    }
+
+    @Test
+    void duplicatesAfterABacklogEndTheWaitBeforeTheSourceOverflows() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(bridge("one", "a/+/x")));
+        site.stop();
+        publishAtRemote(200, Duration.ZERO);
+        site.begin(down(WHOLE));
+        publishAtRemote(800, ofMillis(80));
+
+        assertThat(new HashSet<>(receivedFromRemote()).size()).isEqualTo(published.size());
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {4, 8})
     void aReloadBetweenPeriodicBurstsEndsItsDuplicatesSoon(int periodSeconds) {
@@ -159,6 +185,37 @@ class SubscriptionEditScenariosTest {
         }
 
         site.run(ofSeconds(30));
+        assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void anEditDuringThatPauseWaitsForItsEnd(boolean restart, boolean liveTraffic) {
+        String legacy = "local.proto_ver = v4";
+        site.local.maxInflight = 100;
+        site.start(EAST + legacy);
+        publish(1_024, 1);
+        site.run(ofSeconds(14));
+        if (restart) {
+            site.stop();
+            site.begin(WHOLE + legacy);
+        } else {
+            site.reload(WHOLE + legacy);
+        }
+        Runnable halfAMinute = liveTraffic ? () -> trickle(30, 1) : () -> site.run(ofSeconds(30));
+
+        halfAMinute.run();
+        assertThat(site.local.filtersOf("mqtt-dq-one")).contains("a/east/#");
+        halfAMinute.run();
+        assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
+    }
+
+    @Test
+    void aSessionThatKeptUpExpectsNoSuchPause() {
+        String legacy = "local.proto_ver = v4";
+        site.start(EAST + legacy);
+        site.reload(WHOLE + legacy);
+        trickle(6, 1);
         assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
     }
 

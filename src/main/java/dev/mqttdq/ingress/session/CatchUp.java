@@ -25,34 +25,19 @@ public final class CatchUp {
     private static final Duration FIRST_POLL = Duration.ofMillis(1);
 
     /** The silence before a ping, and again after its response. */
-    private static final int QUIET_SECONDS = 5;
-
-    /** The silence that separates two bursts. */
-    private static final int PAUSE_SECONDS = 2;
+    static final int QUIET_SECONDS = 5;
 
     private static final int PING_IGNORED_SECONDS = 20;
-    private static final int MAX_READING_SECONDS = 600;
+    static final int MAX_READING_SECONDS = 600;
 
     /** Enough if the traffic is light, and something else suggests that the backlog was short. */
-    private static final int SHORT_READING_SECONDS = 30;
+    static final int SHORT_READING_SECONDS = 30;
 
     /** Enough for the messages of a reconnect, if the session was keeping up until then. */
-    private static final int BRIEF_READING_SECONDS = 3;
-
-    /** After a longer interruption, a session is no longer known to keep up. */
-    private static final long MAX_GAP_NANOS = Duration.ofSeconds(10).toNanos();
-
-    /** Messages per second from which a broker may be sending a backlog. */
-    private static final int BACKLOG_RATE = 1_000;
+    static final int BRIEF_READING_SECONDS = 3;
 
     /** Fewer messages than this cannot be the in-flight window of a common broker. */
     private static final int SMALL_WINDOW = 10;
-
-    /** After this many messages, empty probes show nothing: NATS can slow to a trickle after its first 1,024. */
-    private static final int LONG_BACKLOG = 1_000;
-
-    /** The default {@code ack_wait} of NATS is 30 s. */
-    private static final int MAX_REDELIVERY_SECONDS = 40;
 
     /** Messages per second from which a held session could soon overflow. Its window hides a higher rate. */
     private static final int OVERFLOWING_RATE = 3;
@@ -81,10 +66,10 @@ public final class CatchUp {
     private int quietSecondsAfterResponse;
     private int readingSeconds;
     private int lightSeconds;
-    private int secondsSincePause = MAX_READING_SECONDS;
     private int emptyProbes;
     private long receivedWindows;
     private int redeliverySeconds;
+    private boolean sampled;
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
@@ -108,7 +93,7 @@ public final class CatchUp {
         probing = false;
         lastArrivals = intake.arrivals();
         expectsShortBacklog = false;
-        keptUp = keptUpRecently();
+        keptUp = PaceWatch.keptUpRecently(subscription, context);
         // mosquitto identifies itself a few round trips after the first SUBACK.
         long firstSampleNanos = loop.nanoTime() + SECOND.toNanos() / 2;
         poll(
@@ -128,53 +113,6 @@ public final class CatchUp {
             intake.watchFor(null);
             done.run();
         });
-    }
-
-    private boolean keptUpRecently() {
-        Long at = context.store().keptUpAtNanos(subscription.clientId());
-        return at != null && loop.nanoTime() - at < MAX_GAP_NANOS;
-    }
-
-    /**
-     * Records for the next edit whether the session keeps up, without sending anything. Call it once a second, on an
-     * instance that does nothing else.
-     */
-    void observe(boolean subscribed) {
-        long arrived = intake.arrivals() - lastArrivals;
-        lastArrivals += arrived;
-        boolean silent = arrived == 0 && intake.isIdle();
-        boolean waitsForDisk = arrived == 0 && context.budget().held() > 0 && !intake.isHolding();
-        interruptedSeconds = waitsForDisk ? interruptedSeconds + 1 : 0;
-        if (arrived >= BACKLOG_RATE || interruptedSeconds >= BRIEF_READING_SECONDS) {
-            keptUp = false;
-            context.store().setKeptUpAtNanos(subscription.clientId(), null);
-            restart();
-        } else if (!subscribed || intake.isHolding()) {
-            keptUp = false;
-            restart();
-        } else {
-            observeLightTraffic(silent);
-        }
-    }
-
-    private void observeLightTraffic(boolean silent) {
-        quietSeconds = silent ? quietSeconds + 1 : 0;
-        secondsSincePause = quietSeconds >= PAUSE_SECONDS ? 0 : secondsSincePause + 1;
-        lightSeconds++;
-        int needed = subscription.source().isLocal() ? SHORT_READING_SECONDS : MAX_READING_SECONDS;
-        keptUp |= keptUpRecently() || quietSeconds >= 2 * QUIET_SECONDS || lightSeconds >= needed;
-        // On a slow link, the backlog of a burst or of a stall arrives at the rate of light traffic.
-        boolean mayBeBacklog = secondsSincePause > BRIEF_READING_SECONDS && secondsSincePause < needed;
-        if (mayBeBacklog) {
-            context.store().setKeptUpAtNanos(subscription.clientId(), null);
-        } else if (keptUp) {
-            noBacklog();
-        }
-    }
-
-    /** Records that the broker holds nothing for the session now. */
-    void noBacklog() {
-        context.store().setKeptUpAtNanos(subscription.clientId(), loop.nanoTime());
     }
 
     private boolean hasNothingToLose(Round round) {
@@ -201,7 +139,8 @@ public final class CatchUp {
             probing = false;
         } else if (pingsLeft == 0) {
             probing = false;
-            hadLongBacklog |= emptyProbes == 0 && arrivalsBefore >= LONG_BACKLOG;
+            // NATS can slow to a trickle after its first window, so that empty probes show nothing.
+            hadLongBacklog |= emptyProbes == 0 && arrivalsBefore >= BacklogDelivery.WINDOW;
             emptyProbes++;
         } else {
             long responses = round.connection().pingResponses();
@@ -278,13 +217,17 @@ public final class CatchUp {
         return hasReadLongEnough();
     }
 
-    /** NATS, which lacks MQTT 5, sends what exceeds a session's window of 1,024 only at its next redelivery. */
+    private BacklogDelivery delivery() {
+        return BacklogDelivery.of(subscription, context.store());
+    }
+
+    /** A pause may follow each window, including one that arrived before the edit. */
     private void expectRedelivery() {
-        long windows = intake.arrivals() / LONG_BACKLOG;
-        boolean mayBeNats = context.store().usedLegacyProtocol(subscription.clientId())
-                && !context.store().keepsBacklog(subscription.source().server());
-        if (windows > receivedWindows && mayBeNats) {
-            redeliverySeconds = MAX_REDELIVERY_SECONDS;
+        long windows = intake.arrivals() / BacklogDelivery.WINDOW;
+        boolean mayBePaused = !sampled && !keptUp && !PaceWatch.keptUpRecently(subscription, context);
+        sampled = true;
+        if (windows > receivedWindows || mayBePaused) {
+            redeliverySeconds = delivery().maxPauseSeconds();
         } else if (redeliverySeconds > 0) {
             redeliverySeconds--;
         }
@@ -329,7 +272,7 @@ public final class CatchUp {
         } else if (deliversToOtherBridges(connection)) {
             readingSeconds++;
         }
-        if (stalled || arrived >= BACKLOG_RATE) {
+        if (stalled || delivery().isHeavy(arrived)) {
             keptUp = false;
             lightSeconds = 0;
             emptyProbes = 0;
@@ -351,8 +294,9 @@ public final class CatchUp {
                 subscription.shareGroup() != null && !subscription.source().isLocal();
         boolean briefIsEnough = (keptUp || mostlyEmpty) && !remoteGroup;
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
-        boolean keepsUp =
+        boolean longEnough =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
+        boolean keepsUp = longEnough && (keptUp || lightSeconds >= delivery().maxPauseSeconds());
         boolean mayOverflow = hasReadBriefly() && duplicates != null && duplicates.areArriving();
         if (!keepsUp && !mayOverflow && readingSeconds < MAX_READING_SECONDS) {
             return false;

@@ -48,7 +48,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final Grants grants;
     private final FilterSubscriber subscriber;
     private final SessionDrain drain;
-    private final CatchUp pace;
+    private final PaceWatch pace;
     private final SupervisedConnection supervisor;
     private final GrantChecks checks;
     private final ResumedBacklog backlog = new ResumedBacklog();
@@ -80,7 +80,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         grants = new Grants(subscription, context.store());
         subscriber = new FilterSubscriber(subscription, context, intake, grants);
         drain = new SessionDrain(subscription, context, intake, this::drained);
-        pace = new CatchUp(subscription, context, intake);
+        pace = new PaceWatch(subscription, context, intake);
         checks = new GrantChecks(subscription, context.monitor());
         Network network = context.runtime().network();
         supervisor = SupervisedConnection.subscribing(
