@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.ScriptedPeer;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A stopped site must not stay online: DISCONNECT cancels the will, so it may only follow an acknowledged offline
  * status.
  */
+@Tag("slow")
+@Tag("ci")
 class LastStatusMessageIT {
 
     @ParameterizedTest

@@ -11,6 +11,7 @@ import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
  * session.
  */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class OneConnectionPerLoginIT {
 
     @Test

@@ -21,11 +21,14 @@ import java.util.zip.ZipInputStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the documented commands for looking into a service, against one instance that has secrets and traffic. */
 @RequiresPrograms({"bash", "mosquitto"})
+@Tag("slow")
+@Tag("ci")
 class OperationsIT {
 
     private static final String SECRET = "s3cr3t";

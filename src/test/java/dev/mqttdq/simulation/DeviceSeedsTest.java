@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
@@ -21,6 +22,8 @@ import tools.jackson.databind.JsonNode;
  * Random queue settings with random firmware, through power failures and a full disk.
  * {@code -Dsimulation.seeds} and {@code -Dsimulation.first-seed} select the seeds.
  */
+@Tag("slow")
+@Tag("ci")
 class DeviceSeedsTest extends DeviceQueueScenario {
 
     private static final int COMMANDS = 40;
