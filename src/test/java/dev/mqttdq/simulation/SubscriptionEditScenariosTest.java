@@ -36,6 +36,7 @@ class SubscriptionEditScenariosTest {
     private static final String SPLIT = EAST + bridge("two", "a/west/#");
     private static final String MERGED = WHOLE + "bridges.one.renamed_from = two\n";
     private static final String NEW_PREFIX = WHOLE + "local.clientid_prefix = new-\n";
+    private static final String LEGACY_CLOUD = "remotes.cloud.proto_ver = v4\n";
     private static final String EXCLUSION = "bridges.one.exclude_topic = \"a/west/#\"\n";
     private static final String VAULT = """
             remotes.vault = ${remotes.cloud} { username = vault }
@@ -151,6 +152,58 @@ class SubscriptionEditScenariosTest {
         publishAtRemote(800, ofMillis(80));
 
         assertThat(new HashSet<>(receivedFromRemote()).size()).isEqualTo(published.size());
+    }
+
+    @Test
+    void aBacklogFromRedundantPublishersIsNotMistakenForDuplicates() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(EAST));
+        site.stop();
+        IntStream.range(0, 900).filter(i -> i % 20 != 0).forEach(i -> site.cloud.publish("a/east/x", "n" + i / 2));
+        site.begin(down(WHOLE));
+
+        assertThat(receivedFromRemote().size()).isEqualTo(855);
+    }
+
+    @Test
+    void duplicatesOfAConstantPayloadAmongOtherTopicsEndTheWait() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(EAST));
+        site.stop();
+        site.begin(down(WHOLE));
+        for (int i = 0; i < 800; i++) {
+            site.cloud.publish("a/east/x", "1");
+            site.cloud.publish("a/west/x", "n" + i);
+            site.run(ofMillis(70));
+        }
+
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+    }
+
+    @Test
+    void fastDuplicatesAreNotMistakenForABacklog() {
+        limitRemoteSource(ofMillis(15));
+        site.start(down(EAST) + LEGACY_CLOUD);
+        site.reload(down(WHOLE) + LEGACY_CLOUD);
+        for (int first = 0; first < 6_000; first += 4) {
+            IntStream.range(first, first + 4).forEach(i -> site.cloud.publish("a/east/x", "n" + i));
+            site.run(ofMillis(10));
+        }
+
+        assertThat(new HashSet<>(receivedFromRemote()).size()).isEqualTo(6_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 60", "remotes.cloud.profile = emqx, 30"})
+    void aHandoverWaitsForAPauseAtMostOnce(String profile, int seconds) {
+        site.start(down(SPLIT) + LEGACY_CLOUD + profile);
+        site.stop();
+        site.begin(down(MERGED + "local.clientid_prefix = new-\n") + LEGACY_CLOUD + profile);
+        site.run(ofSeconds(seconds));
+
+        assertThat(site.cloud.clientIds())
+                .contains("new-cloud.one")
+                .doesNotContain("mqtt-dq-cloud.one", "mqtt-dq-cloud.two");
     }
 
     @ParameterizedTest

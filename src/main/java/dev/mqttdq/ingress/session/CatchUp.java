@@ -59,6 +59,7 @@ public final class CatchUp {
     private boolean expectsShortBacklog;
 
     private long lastArrivals;
+    private long arrivedBefore = Long.MAX_VALUE;
     private int interruptedSeconds;
     private int quietSeconds;
     private long responsesBeforePing;
@@ -69,17 +70,20 @@ public final class CatchUp {
     private int emptyProbes;
     private long receivedWindows;
     private int redeliverySeconds;
-    private boolean sampled;
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
     private @Nullable OverlapDuplicates duplicates;
+
+    /** The time of the last heavy traffic. There may have been some just before the flow was created. */
+    private long heavyAtNanos;
 
     public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.subscription = subscription;
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
+        heavyAtNanos = context.createdNanos();
 
         expectsShortBacklog = subscription.source().isLocal() && context.move().isFromReload();
     }
@@ -209,11 +213,13 @@ public final class CatchUp {
         }
         long arrived = intake.arrivals() - lastArrivals;
         lastArrivals += arrived;
+        boolean heavy = delivery().isHeavy(arrived, arrivedBefore);
+        arrivedBefore = arrived;
         expectRedelivery();
         if (arrived == 0 && intake.isIdle()) {
-            return staysSilent(connection) && redeliverySeconds == 0;
+            return staysSilent(connection) && redeliverySeconds == 0 && !mayBePaused();
         }
-        countReading(arrived, connection);
+        countReading(arrived, heavy, connection);
         return hasReadLongEnough();
     }
 
@@ -221,12 +227,16 @@ public final class CatchUp {
         return BacklogDelivery.of(subscription, context.store());
     }
 
-    /** A pause may follow each window, including one that arrived before the edit. */
+    private boolean mayBePaused() {
+        return !keptUp
+                && Duration.ofNanos(loop.nanoTime() - heavyAtNanos).toSeconds()
+                        < delivery().maxPauseSeconds();
+    }
+
+    /** On a slow link, a window does not look like heavy traffic. */
     private void expectRedelivery() {
         long windows = intake.arrivals() / BacklogDelivery.WINDOW;
-        boolean mayBePaused = !sampled && !keptUp && !PaceWatch.keptUpRecently(subscription, context);
-        sampled = true;
-        if (windows > receivedWindows || mayBePaused) {
+        if (windows > receivedWindows) {
             redeliverySeconds = delivery().maxPauseSeconds();
         } else if (redeliverySeconds > 0) {
             redeliverySeconds--;
@@ -254,7 +264,7 @@ public final class CatchUp {
     }
 
     /** Short gaps belong to steady traffic. A stall, or waiting for the disk, is no progress. */
-    private void countReading(long arrived, SubscribingConnection connection) {
+    private void countReading(long arrived, boolean heavy, SubscribingConnection connection) {
         int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
         boolean stalled = quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0;
         quietSeconds = 0;
@@ -272,7 +282,10 @@ public final class CatchUp {
         } else if (deliversToOtherBridges(connection)) {
             readingSeconds++;
         }
-        if (stalled || delivery().isHeavy(arrived)) {
+        if (heavy) {
+            heavyAtNanos = loop.nanoTime();
+        }
+        if (stalled || heavy) {
             keptUp = false;
             lightSeconds = 0;
             emptyProbes = 0;
@@ -296,8 +309,8 @@ public final class CatchUp {
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
         boolean longEnough =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        boolean keepsUp = longEnough && (keptUp || lightSeconds >= delivery().maxPauseSeconds());
-        boolean mayOverflow = hasReadBriefly() && duplicates != null && duplicates.areArriving();
+        boolean keepsUp = longEnough && !mayBePaused();
+        boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
         if (!keepsUp && !mayOverflow && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }

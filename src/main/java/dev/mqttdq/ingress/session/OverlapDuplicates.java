@@ -10,12 +10,12 @@ import java.util.Arrays;
  */
 public final class OverlapDuplicates {
 
-    /** Enough to know that the publishers do not send everything twice themselves. */
+    /** This many in a row show that the publishers do not send everything twice themselves. */
     private static final int TELLING_ODD_RUNS = 10;
 
     private static final int EVEN_RUNS_AFTER_ODD = 100;
 
-    /** Without odd runs, the pairs must exceed a common queue limit of 1,000. */
+    /** Otherwise the pairs must exceed a common queue limit of 1,000. */
     private static final int EVEN_RUNS_ALONE = 500;
 
     /** Concurrent publishers separate a few pairs, so an odd run does not reset the score. */
@@ -25,7 +25,8 @@ public final class OverlapDuplicates {
     private final TopicFilters current;
     private int runHash;
     private long runLength;
-    private long oddRuns;
+    private long oddRunsInARow;
+    private int neededScore = EVEN_RUNS_ALONE;
     private long score;
     private volatile boolean arriving;
 
@@ -35,26 +36,29 @@ public final class OverlapDuplicates {
     }
 
     public void received(String topic, byte[] payload) {
-        if (!earlier.matches(topic) || !current.matches(topic)) {
-            return;
-        }
+
         int hash = 31 * topic.hashCode() + Arrays.hashCode(payload);
         if (hash != runHash && runLength > 0) {
             endRun();
         }
         runHash = hash;
-        runLength++;
+        if (earlier.matches(topic) && current.matches(topic)) {
+            runLength++;
+        }
     }
 
     private void endRun() {
         if (runLength % 2 == 0) {
             score++;
+            oddRunsInARow = 0;
         } else {
-            oddRuns++;
+            if (++oddRunsInARow == TELLING_ODD_RUNS) {
+                neededScore = EVEN_RUNS_AFTER_ODD;
+            }
             score = Math.max(0, score - ODD_RUN_PENALTY);
         }
         runLength = 0;
-        arriving = score >= (oddRuns >= TELLING_ODD_RUNS ? EVEN_RUNS_AFTER_ODD : EVEN_RUNS_ALONE);
+        arriving = score >= neededScore;
     }
 
     boolean areArriving() {

@@ -24,6 +24,7 @@ final class PaceWatch {
     private final SessionContext context;
     private final Intake intake;
     private long lastArrivals;
+    private long arrivedBefore;
     private long arrivalsAtPause;
     private int diskWaitSeconds;
     private int quietSeconds;
@@ -49,7 +50,9 @@ final class PaceWatch {
         boolean waitsForDisk = arrived == 0 && context.budget().held() > 0 && !intake.isHolding();
         diskWaitSeconds = waitsForDisk ? diskWaitSeconds + 1 : 0;
         BacklogDelivery delivery = BacklogDelivery.of(subscription, context.store());
-        if (delivery.isHeavy(arrived) || diskWaitSeconds >= BRIEF_READING_SECONDS) {
+        boolean heavy = delivery.isHeavy(arrived, arrivedBefore);
+        arrivedBefore = arrived;
+        if (heavy || diskWaitSeconds >= BRIEF_READING_SECONDS) {
             possibleBacklog();
             restart();
         } else if (!subscribed || intake.isHolding()) {

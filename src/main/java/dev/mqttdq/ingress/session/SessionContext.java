@@ -11,6 +11,7 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 /**
  * The collaborators of the sessions of one inbound flow.
  *
+ * @param createdNanos the time of the start or reload that created the flow
  * @param primary false for a previous session, which is drained beside the current one and leaves the monitoring of
  *     the broker to it
  */
@@ -22,6 +23,7 @@ public record SessionContext(
         BrokerDropWatch dropWatch,
         RetainedMessages retained,
         TopicMove move,
+        long createdNanos,
         boolean primary) {
 
     public static SessionContext of(
@@ -32,10 +34,20 @@ public record SessionContext(
             SourceMonitor monitor,
             TopicMove move) {
         BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store, runtime);
-        return new SessionContext(store, runtime, budget, monitor, dropWatch, new RetainedMessages(), move, true);
+        return new SessionContext(
+                store,
+                runtime,
+                budget,
+                monitor,
+                dropWatch,
+                new RetainedMessages(),
+                move,
+                runtime.loop().nanoTime(),
+                true);
     }
 
     SessionContext forPreviousSession() {
-        return new SessionContext(store, runtime, budget.sibling(), monitor, dropWatch, retained, move, false);
+        return new SessionContext(
+                store, runtime, budget.sibling(), monitor, dropWatch, retained, move, createdNanos, false);
     }
 }
