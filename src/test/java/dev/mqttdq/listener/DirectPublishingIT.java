@@ -281,7 +281,7 @@ class DirectPublishingIT {
             List<CompletableFuture<Integer>> codes = IntStream.range(0, 40)
                     .mapToObj(index -> CompletableFuture.supplyAsync(
                             () -> {
-                                try (WireClient client = WireClient.mqtt5(site.port, "camera" + index)) {
+                                try (WireClient client = withoutKeepAlive(site.port, "camera" + index)) {
                                     client.publish("devices/" + index, payload, 1, 1);
                                     return client.nextReply(MqttMessageType.PUBACK, 1);
                                 }
@@ -301,11 +301,7 @@ class DirectPublishingIT {
         Browser.assumeThere();
         try (DirectSite site = new DirectSite("ui", directory, "");
                 ServiceProcess service = start(site);
-                WireClient client = WireClient.connected(
-                        site.port,
-                        connect -> connect.protocolVersion(MqttVersion.MQTT_5)
-                                .clientId("<img src=x>")
-                                .keepAlive(0))) {
+                WireClient client = withoutKeepAlive(site.port, "<img src=x>")) {
             client.subscribe("$queue/misspelled");
             client.publish("secret/1", "x", 1, 1);
             client.nextReply(MqttMessageType.PUBACK, 1);
@@ -322,5 +318,14 @@ class DirectPublishingIT {
             assertThat(client.nextReply(MqttMessageType.PUBACK, 2)).isZero();
             assertThat(client.nextReply(MqttMessageType.PUBACK, 3)).isEqualTo(0x90);
         }
+    }
+
+    /** With a keep-alive, a client that waits long for its turn receives unrequested PINGRESPs. */
+    private static WireClient withoutKeepAlive(int port, String clientId) {
+        return WireClient.connected(
+                port,
+                connect -> connect.protocolVersion(MqttVersion.MQTT_5)
+                        .clientId(clientId)
+                        .keepAlive(0));
     }
 }
