@@ -49,12 +49,12 @@ final class ShutdownDrain {
         if (timeout.isZero()) {
             return;
         }
-        long start = nanoTime.getAsLong();
         Membership.Outlook outlook = membership.outlook();
         log.info("Shutting down {}: {}", outlook.leaving() ? "after a drain" : "without a drain", outlook.reason());
         if (!outlook.leaving()) {
             return;
         }
+        long start = nanoTime.getAsLong();
         scaleDown.drain(timeout);
         while (nanoTime.getAsLong() - start < timeout.plus(REPORT_TIMEOUT).toNanos()) {
             DrainReport report = scaleDown.report();
