@@ -151,7 +151,6 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
                 packetId = packetIds.next(inflight::containsKey);
             }
             if (packetId == 0 || !channel.isWritable() || !unsent.take(bytes, unwritten == 0, wakeSoon)) {
-
                 if (waiting.isEmpty()) {
                     waiting = new LinkedHashMap<>(2);
                 }

@@ -263,6 +263,20 @@ class SubscriptionEditScenariosTest {
         assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
     }
 
+    /** NATS delivers new messages during the pause. */
+    @Test
+    void duplicatesDoNotShowTheEndOfThatPause() {
+        limitRemoteSource(ofMillis(20));
+        site.start(down(EAST) + LEGACY_CLOUD);
+        site.stop();
+        site.begin(down(WHOLE) + LEGACY_CLOUD);
+
+        publishAtRemote(750, ofMillis(40));
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).contains("a/east/#");
+        publishAtRemote(375, ofMillis(40));
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+    }
+
     @Test
     void aSessionThatKeptUpExpectsNoSuchPause() {
         String legacy = "local.proto_ver = v4";

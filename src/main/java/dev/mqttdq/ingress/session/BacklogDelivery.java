@@ -18,7 +18,6 @@ enum BacklogDelivery {
     private final int maxPauseSeconds;
 
     BacklogDelivery(int maxPauseSeconds) {
-
         this.maxPauseSeconds = maxPauseSeconds;
     }
 

@@ -307,14 +307,14 @@ public final class CatchUp {
                 subscription.shareGroup() != null && !subscription.source().isLocal();
         boolean briefIsEnough = (keptUp || mostlyEmpty) && !remoteGroup;
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
-        boolean longEnough =
+        boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        boolean keepsUp = longEnough && !mayBePaused();
         boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
-        if (!keepsUp && !mayOverflow && readingSeconds < MAX_READING_SECONDS) {
+        boolean mayEnd = (keepsUp || mayOverflow) && !mayBePaused();
+        if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }
-        log.atLevel(keepsUp ? Level.INFO : Level.WARN)
+        log.atLevel(keepsUp && mayEnd ? Level.INFO : Level.WARN)
                 .log(
                         "{}: stopped waiting for the backlog at {} after {} s of continuous traffic; any messages that"
                                 + " remain there from before the change may be lost",

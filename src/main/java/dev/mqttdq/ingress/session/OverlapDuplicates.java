@@ -5,8 +5,8 @@ import java.util.Arrays;
 
 /**
  * Recognizes the duplicates that an old and a new filter cause. They were published after the edit, so the backlog has
- * ended when they arrive. A sensor repeats values too, but only duplicates make nearly every run of equal messages even
- * in length. Fed on the connection's thread, and read on the session's loop.
+ * probably ended when they arrive. A sensor repeats values too, but only duplicates make nearly every run of equal
+ * messages even in length. Fed on the connection's thread, and read on the session's loop.
  */
 public final class OverlapDuplicates {
 
@@ -36,7 +36,6 @@ public final class OverlapDuplicates {
     }
 
     public void received(String topic, byte[] payload) {
-
         int hash = 31 * topic.hashCode() + Arrays.hashCode(payload);
         if (hash != runHash && runLength > 0) {
             endRun();
