@@ -42,6 +42,7 @@ final class Ledger {
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
     private static final String DROPPED = "was dropped as configured, before a fault undid that";
+    private static final String OVERSIZED = "exceeds max_packet_size";
     private static final String DISABLED = "its bridge was disabled";
 
     final Reach reach = new Reach();
@@ -105,7 +106,7 @@ final class Ledger {
         if (purging.contains(route)) {
             message.excuse(DISABLED);
         } else if (routes.apply(route).limitsSize() && bytes > Scenario.MAX_PACKET_BYTES) {
-            message.excuse("exceeds max_packet_size");
+            message.excuse(OVERSIZED);
         }
         return message;
     }
@@ -197,6 +198,11 @@ final class Ledger {
     }
 
     void acknowledgedToSource(Message message) {
+        if (!message.acknowledged && OVERSIZED.equals(message.excuse)) {
+            messages.subList(message.id + 1, messages.size()).stream()
+                    .filter(later -> later.route.equals(message.route) && !later.written)
+                    .forEach(later -> later.behindOversizedAt = scheduler.nanoTime());
+        }
         message.acknowledged = true;
         require(
                 message.stored || message.excuse != null,
@@ -701,7 +707,7 @@ final class Ledger {
         for (Message message : pending(messages.size())) {
             require(
                     !message.route.equals(name)
-                            || message.publishedAt > since
+                            || Math.max(message.publishedAt, message.behindOversizedAt) > since
                             || poisoned.contains(message.topic)
                             || message.topic.endsWith(Faults.DENIED_SUFFIX),
                     "%s is stalled by another topic",

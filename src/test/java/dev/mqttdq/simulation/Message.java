@@ -116,6 +116,9 @@ final class Message {
      */
     long waitingSince;
 
+    /** When it last waited at its source behind an oversized message, which uses the link but is never delivered. */
+    long behindOversizedAt;
+
     /** What a batch carries; empty for a receipt, and null for an application message. */
     final @Nullable List<Message> contents;
 

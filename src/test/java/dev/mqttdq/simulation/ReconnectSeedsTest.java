@@ -17,6 +17,7 @@ class ReconnectSeedsTest {
         "106200000206, a check for a connection limit with the client ID of a pooled connection",
         "106300000088, an overflow that first settles superseded values in flight",
         "106300000420, retained copies of a disabled bridge in a shared session",
+        "106400000132, a slow source that sends only oversized messages for over a minute",
         "134000000419, poison on every topic with two connects for each session",
         "135000000611, a rate-limited drain after a ban",
         "136000000583, a persistent session at AWS on a flapping link",
