@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session.monitor;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.ingress.session.stored.SessionEntries;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -47,7 +48,8 @@ final class DropCounterConnection implements ConnectionListener<SubscribingConne
             LocalSubscription subscription, String filter, ClientRuntime runtime, Consumer<InboundPublish> counters) {
         source = subscription.source();
         network = runtime.network();
-        clientIdPrefix = subscription.wireClientId() + "-sys-";
+        // The previous client ID may be revoked after a handover.
+        clientIdPrefix = SessionEntries.clientId(subscription.targetClientId()) + "-sys-";
         clientId = newClientId();
         requests = new DropCounterRequests(List.of(filter), runtime.loop());
         supervisor = SupervisedConnection.subscribing(
