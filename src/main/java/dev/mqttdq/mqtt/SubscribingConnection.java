@@ -40,8 +40,13 @@ public interface SubscribingConnection extends MqttConnection {
     /** Whether a response may be queued behind incoming data: messages arrived recently, or backpressure is applied. */
     boolean isReceiving();
 
-    /** Sends a PINGREQ, in addition to those of the keep-alive. */
-    void ping();
+    /**
+     * Sends a PINGREQ, in addition to those of the keep-alive.
+     *
+     * @param answered runs on the connection's thread, after the messages that the broker sent before its response;
+     *     never if the connection ends first
+     */
+    void ping(Runnable answered);
 
     /** The number of PINGRESPs on this connection. */
     long pingResponses();

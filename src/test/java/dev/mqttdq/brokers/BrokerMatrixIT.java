@@ -155,7 +155,6 @@ class BrokerMatrixIT {
                     traffic.publish(backlog);
                 }
                 try (ServiceProcess second = service.apply(after).start().awaitReady()) {
-
                     assertAllArrive("the edit", edits, second, timeout);
                 }
             }

@@ -188,7 +188,7 @@ class AckSequenceTest {
         }
 
         @Override
-        public void ping() {
+        public void ping(Runnable answered) {
             throw new UnsupportedOperationException();
         }
 

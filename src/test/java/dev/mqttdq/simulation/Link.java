@@ -45,6 +45,9 @@ final class Link {
     /** Lets a script schedule the fate of each new connection. */
     Consumer<Connection> onConnect = connection -> {};
 
+    /** Limits the bandwidth towards the service. */
+    Duration timePerPacket = Duration.ZERO;
+
     Link(Scheduler scheduler, Server broker, Duration latency) {
         this.scheduler = scheduler;
         this.broker = broker;
@@ -100,6 +103,7 @@ final class Link {
         private boolean reachesBroker = true;
         private boolean reachesClient = true;
         private long stalledUntilNanos;
+        private long busyUntilNanos;
 
         private Connection(Endpoint client) {
             this.client = client;
@@ -155,7 +159,8 @@ final class Link {
         }
 
         private void toClient(Runnable arrival) {
-            scheduler.after(delay(), () -> {
+            busyUntilNanos = Math.max(busyUntilNanos, scheduler.nanoTime()) + timePerPacket.toNanos();
+            scheduler.after(delay().plusNanos(busyUntilNanos - scheduler.nanoTime()), () -> {
                 if (reachesClient) {
                     arrival.run();
                 }

@@ -181,6 +181,20 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
+    void duplicatesEndTheWaitOnAFlappingLink() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(EAST));
+        site.stop();
+        site.begin(down(WHOLE));
+        for (int cut = 0; cut < 8; cut++) {
+            publishAtRemote(120, ofMillis(125));
+            site.uplink.cut();
+        }
+
+        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+    }
+
+    @Test
     void fastDuplicatesAreNotMistakenForABacklog() {
         limitRemoteSource(ofMillis(15));
         site.start(down(EAST) + LEGACY_CLOUD);
@@ -201,9 +215,7 @@ class SubscriptionEditScenariosTest {
         site.begin(down(MERGED + "local.clientid_prefix = new-\n") + LEGACY_CLOUD + profile);
         site.run(ofSeconds(seconds));
 
-        assertThat(site.cloud.clientIds())
-                .contains("new-cloud.one")
-                .doesNotContain("mqtt-dq-cloud.one", "mqtt-dq-cloud.two");
+        assertThat(site.cloud.clientIds()).contains("new-cloud.one").allMatch(clientId -> clientId.startsWith("new-"));
     }
 
     @ParameterizedTest
@@ -243,7 +255,7 @@ class SubscriptionEditScenariosTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void anEditDuringThatPauseWaitsForItsEnd(boolean restart, boolean liveTraffic) {
+    void anEditDuringAPauseOfNatsWaitsForItsEnd(boolean restart, boolean liveTraffic) {
         String legacy = "local.proto_ver = v4";
         site.local.maxInflight = 100;
         site.start(EAST + legacy);
@@ -265,7 +277,7 @@ class SubscriptionEditScenariosTest {
 
     /** NATS delivers new messages during the pause. */
     @Test
-    void duplicatesDoNotShowTheEndOfThatPause() {
+    void duplicatesDoNotShowTheEndOfAPauseOfNats() {
         limitRemoteSource(ofMillis(20));
         site.start(down(EAST) + LEGACY_CLOUD);
         site.stop();
@@ -278,7 +290,7 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
-    void aSessionThatKeptUpExpectsNoSuchPause() {
+    void aSessionThatKeptUpExpectsNoPauseOfNats() {
         String legacy = "local.proto_ver = v4";
         site.start(EAST + legacy);
         site.reload(WHOLE + legacy);

@@ -29,9 +29,14 @@ enum BacklogDelivery {
         return mayBeNats ? WINDOWED : CONTINUOUS;
     }
 
-    /** Whether the messages of one second suggest a backlog. A window can straddle two seconds. */
+    /** Whether the messages of one second suggest a backlog. */
     boolean isHeavy(long messages, long secondBefore) {
-        return messages >= HEAVY_RATE || (this == WINDOWED && messages - secondBefore >= WINDOW / 2);
+        return messages >= HEAVY_RATE || isSurge(messages, secondBefore);
+    }
+
+    /** Whether the rise from one period to the next suggests a window, which can straddle two periods. */
+    boolean isSurge(long messages, long before) {
+        return this == WINDOWED && messages - before >= WINDOW / 2;
     }
 
     int maxPauseSeconds() {

@@ -6,6 +6,7 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ public final class CatchUp {
     private final SessionContext context;
     private final Intake intake;
     private final EventLoop loop;
+    private final PauseWatch pause;
 
     /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
     private boolean expectsShortBacklog;
@@ -63,27 +65,23 @@ public final class CatchUp {
     private int interruptedSeconds;
     private int quietSeconds;
     private long responsesBeforePing;
-    private int unsubacks;
+    private long responses;
     private int quietSecondsAfterResponse;
     private int readingSeconds;
     private int lightSeconds;
     private int emptyProbes;
-    private long receivedWindows;
-    private int redeliverySeconds;
+
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
     private @Nullable OverlapDuplicates duplicates;
-
-    /** The time of the last heavy traffic. There may have been some just before the flow was created. */
-    private long heavyAtNanos;
 
     public CatchUp(LocalSubscription subscription, SessionContext context, Intake intake) {
         this.subscription = subscription;
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
-        heavyAtNanos = context.createdNanos();
+        pause = new PauseWatch(loop, context.createdNanos());
 
         expectsShortBacklog = subscription.source().isLocal() && context.move().isFromReload();
     }
@@ -93,6 +91,7 @@ public final class CatchUp {
      * moment (MQTT 5.0 section 3.10.4). Call it once a round, when all new subscriptions are in place.
      */
     void beforeUnsubscribe(Round round, Runnable done) {
+        pause.interrupted();
         quietSeconds = 0;
         probing = false;
         lastArrivals = intake.arrivals();
@@ -109,9 +108,9 @@ public final class CatchUp {
 
     /** The same for filters that the session's new ones may overlap. A slow link may not carry the doubled traffic. */
     void beforeReplacing(Round round, TopicFilters earlier, Runnable done) {
-        duplicates = subscription.source().isLocal()
-                ? null
-                : new OverlapDuplicates(earlier, subscription.wanted().filter());
+        if (duplicates == null && !subscription.source().isLocal()) {
+            duplicates = new OverlapDuplicates(earlier, subscription.wanted().filter());
+        }
         intake.watchFor(duplicates);
         beforeUnsubscribe(round, () -> {
             intake.watchFor(null);
@@ -147,13 +146,9 @@ public final class CatchUp {
             hadLongBacklog |= emptyProbes == 0 && arrivalsBefore >= BacklogDelivery.WINDOW;
             emptyProbes++;
         } else {
-            long responses = round.connection().pingResponses();
-            round.connection().ping();
-            poll(
-                    round,
-                    FIRST_POLL,
-                    () -> round.connection().pingResponses() > responses,
-                    () -> probe(round, arrivalsBefore, pingsLeft - 1));
+            AtomicBoolean answered = new AtomicBoolean();
+            round.connection().ping(() -> answered.set(true));
+            poll(round, FIRST_POLL, answered::get, () -> probe(round, arrivalsBefore, pingsLeft - 1));
         }
     }
 
@@ -200,6 +195,7 @@ public final class CatchUp {
 
     /** Replaces {@link #sample} for a second in which the session cannot receive. */
     public void interrupted() {
+        pause.interrupted();
         lastArrivals = intake.arrivals();
         quietSeconds = 0;
         expectsShortBacklog &= ++interruptedSeconds < QUIET_SECONDS;
@@ -214,53 +210,50 @@ public final class CatchUp {
         long arrived = intake.arrivals() - lastArrivals;
         lastArrivals += arrived;
         boolean heavy = delivery().isHeavy(arrived, arrivedBefore);
+
+        boolean pauses = delivery() == BacklogDelivery.WINDOWED;
+        if (pauses) {
+            watchForWindow(connection, arrived, heavy);
+        }
         arrivedBefore = arrived;
-        expectRedelivery();
         if (arrived == 0 && intake.isIdle()) {
-            return staysSilent(connection) && redeliverySeconds == 0 && !mayBePaused();
+            return staysSilent(connection) && !(pauses && pause.mayExplainSilence(keptUp));
         }
         countReading(arrived, heavy, connection);
-        return hasReadLongEnough();
+        return hasReadLongEnough(pauses && !keptUp && pause.mayHideInTraffic());
+    }
+
+    private void watchForWindow(SubscribingConnection connection, long arrived, boolean heavy) {
+        pause.sample(connection, lastArrivals, isDoubled());
+        if (isDoubled() ? delivery().isSurge(arrived, arrivedBefore) : heavy) {
+            pause.windowArrived();
+        }
+    }
+
+    private boolean isDoubled() {
+        return duplicates != null && duplicates.areArriving();
     }
 
     private BacklogDelivery delivery() {
         return BacklogDelivery.of(subscription, context.store());
     }
 
-    private boolean mayBePaused() {
-        return !keptUp
-                && Duration.ofNanos(loop.nanoTime() - heavyAtNanos).toSeconds()
-                        < delivery().maxPauseSeconds();
-    }
-
-    /** On a slow link, a window does not look like heavy traffic. */
-    private void expectRedelivery() {
-        long windows = intake.arrivals() / BacklogDelivery.WINDOW;
-        if (windows > receivedWindows) {
-            redeliverySeconds = delivery().maxPauseSeconds();
-        } else if (redeliverySeconds > 0) {
-            redeliverySeconds--;
-        }
-        receivedWindows = windows;
-    }
-
     /** Silence alone could be a hung broker or a stalled link, so it must continue after the response to a ping. */
     private boolean staysSilent(SubscribingConnection connection) {
         quietSeconds++;
         if (quietSeconds == QUIET_SECONDS) {
-            responsesBeforePing = responses(connection);
-            connection.ping();
+            responsesBeforePing = responses;
+            connection.ping(this::countResponse);
         } else if (quietSeconds == PING_IGNORED_SECONDS) {
-            connection.unsubscribe(
-                    List.of(SubscribingConnection.UNUSED_FILTER), any -> loop.execute(() -> unsubacks++));
+            connection.unsubscribe(List.of(SubscribingConnection.UNUSED_FILTER), any -> countResponse());
         }
-        boolean responded = quietSeconds > QUIET_SECONDS && responses(connection) > responsesBeforePing;
+        boolean responded = quietSeconds > QUIET_SECONDS && responses > responsesBeforePing;
         quietSecondsAfterResponse = responded ? quietSecondsAfterResponse + 1 : 0;
         return quietSecondsAfterResponse >= QUIET_SECONDS;
     }
 
-    private long responses(SubscribingConnection connection) {
-        return connection.pingResponses() + unsubacks;
+    private void countResponse() {
+        loop.execute(() -> responses++);
     }
 
     /** Short gaps belong to steady traffic. A stall, or waiting for the disk, is no progress. */
@@ -282,9 +275,7 @@ public final class CatchUp {
         } else if (deliversToOtherBridges(connection)) {
             readingSeconds++;
         }
-        if (heavy) {
-            heavyAtNanos = loop.nanoTime();
-        }
+
         if (stalled || heavy) {
             keptUp = false;
             lightSeconds = 0;
@@ -299,7 +290,7 @@ public final class CatchUp {
                 && connection.blockedBy().isEmpty();
     }
 
-    private boolean hasReadLongEnough() {
+    private boolean hasReadLongEnough(boolean mayBePaused) {
         boolean oftenEmpty = !hadLongBacklog && emptyProbes * SECONDS_PER_EMPTY_PROBE >= lightSeconds;
         boolean mostlyEmpty = !hadLongBacklog && emptyProbes >= QUIET_SECONDS && emptyProbes * 2 >= lightSeconds;
         // The backlog of a remote's share group can arrive with pauses, while other members have their turn.
@@ -309,8 +300,8 @@ public final class CatchUp {
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
-        boolean mayEnd = (keepsUp || mayOverflow) && !mayBePaused();
+        boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && isDoubled();
+        boolean mayEnd = (keepsUp || mayOverflow) && !mayBePaused;
         if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }

@@ -21,6 +21,9 @@ public final class OverlapDuplicates {
     /** Concurrent publishers separate a few pairs, so an odd run does not reset the score. */
     private static final int ODD_RUN_PENALTY = 2;
 
+    /** Lets a backlog that resumes outweigh the earlier duplicates soon. */
+    private static final int MAX_SURPLUS = 100;
+
     private final TopicFilters earlier;
     private final TopicFilters current;
     private int runHash;
@@ -52,11 +55,13 @@ public final class OverlapDuplicates {
             oddRunsInARow = 0;
         } else {
             if (++oddRunsInARow == TELLING_ODD_RUNS) {
+
                 neededScore = EVEN_RUNS_AFTER_ODD;
             }
             score = Math.max(0, score - ODD_RUN_PENALTY);
         }
         runLength = 0;
+        score = Math.min(score, neededScore + MAX_SURPLUS);
         arriving = score >= neededScore;
     }
 

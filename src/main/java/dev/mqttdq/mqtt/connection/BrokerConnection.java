@@ -264,8 +264,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
-    public void ping() {
-        execute(() -> pipeline().outbound.ping());
+    public void ping(Runnable answered) {
+        execute(() -> pipeline().outbound.ping(answered));
     }
 
     @Override

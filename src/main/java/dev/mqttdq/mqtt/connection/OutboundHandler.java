@@ -56,12 +56,16 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
+    /** By the number of the ping. A PINGRESP has no packet ID, so only the order matches them. */
+    private final Map<Long, Runnable> awaitedPings = new HashMap<>();
+
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     final Qos0Confirmer confirmer = new Qos0Confirmer();
 
     // The packets that are being written.
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
+    private long pingsSent;
     private int unwrittenReplies;
     private boolean flushScheduled;
     private long lastPacketNanos;
@@ -274,7 +278,18 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         requested();
     }
 
+    void ping(Runnable answered) {
+        awaitedPings.put(nextPingNumber(), answered);
+        ping();
+    }
+
+    /** Unrequested responses, which our own listener sends, must not leave the count behind. */
+    private long nextPingNumber() {
+        return Math.max(pingsSent, confirmer.pingResponses()) + 1;
+    }
+
     void ping() {
+        pingsSent = nextPingNumber();
         send(MqttMessage.PINGREQ);
         if (confirmer.pinged(written)) {
             requested();
@@ -285,6 +300,15 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void pingResponse() {
+        long number = confirmer.pingResponses() + 1;
+        if (confirmer.ignoresPings()) {
+            // The broker responds again, and will not make up for the pings that it skipped.
+            pingsSent = number;
+            awaitedPings.values().forEach(Runnable::run);
+            awaitedPings.clear();
+        } else if (awaitedPings.containsKey(number)) {
+            awaitedPings.remove(number).run();
+        }
         confirm(confirmer.pingAnswered());
         confirmQos0AtIntervals();
     }

@@ -149,8 +149,8 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
     }
 
     @Override
-    public void ping() {
-        whileConnected(current -> current.connection.ping());
+    public void ping(Runnable answered) {
+        whileConnected(current -> current.connection.ping(answered));
     }
 
     @Override

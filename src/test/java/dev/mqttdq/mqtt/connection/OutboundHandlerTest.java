@@ -78,7 +78,28 @@ class OutboundHandlerTest {
     }
 
     @Test
-    void theLateResponseToAnOvertakenPingConfirmsNothing() {
+    void eachPingWaitsForItsOwnResponseEvenAfterAnUnrequestedOne() {
+        channel.writeInbound(MqttMessage.PINGRESP);
+        outbound.ping();
+        outbound.ping(() -> confirmed.add("second ping"));
+
+        channel.writeInbound(MqttMessage.PINGRESP);
+        assertThat(confirmed).isEmpty();
+        channel.writeInbound(MqttMessage.PINGRESP);
+        assertThat(confirmed).containsExactly("second ping");
+    }
+
+    @Test
+    void anIgnoredPingDoesNotDelayTheLaterOnes() {
+        ignoreFirstPing();
+        for (String name : List.of("second ping", "third ping")) {
+            outbound.ping(() -> confirmed.add(name));
+            channel.writeInbound(MqttMessage.PINGRESP);
+            assertThat(confirmed).endsWith(name);
+        }
+    }
+
+    private void ignoreFirstPing() {
         publishQos0("first");
         outbound.confirmQos0();
         for (int second = 0; second < 120 && unsubscribes.isEmpty(); second++) {
@@ -88,6 +109,11 @@ class OutboundHandlerTest {
         }
         acknowledgeUnsubscribes();
         assertThat(outbound.confirmer.ignoresPings()).isTrue();
+    }
+
+    @Test
+    void theLateResponseToAnOvertakenPingConfirmsNothing() {
+        ignoreFirstPing();
         publishQos0("second");
         outbound.ping();
 

@@ -1,0 +1,112 @@
+package dev.mqttdq.ingress.session;
+
+import static dev.mqttdq.ingress.session.BacklogDelivery.WINDOW;
+import static dev.mqttdq.ingress.session.BacklogDelivery.WINDOWED;
+
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells whether a {@link BacklogDelivery#WINDOWED} broker may have paused a backlog, which it does only after a full
+ * window. On a slow link, a window arrives no faster than steady traffic, but it delays a ping. So arrivals are also
+ * counted in intervals that last until a ping is answered; a window spans at most two. Belongs to the session's loop.
+ */
+final class PauseWatch {
+
+    private static final int PAUSE_SECONDS = WINDOWED.maxPauseSeconds();
+
+    /** Lets the wait end on a flapping link. */
+    private static final int RECONNECTS_PER_WINDOW = 3;
+
+    private final EventLoop loop;
+
+    /** The total arrivals at the ends of the last four intervals, oldest first. */
+    private final long[] totals = new long[4];
+
+    private @Nullable SubscribingConnection sampled;
+    private AtomicBoolean answered = new AtomicBoolean(true);
+    private int unansweredSeconds;
+    private long windowAtNanos;
+    private int reconnectsLeft;
+    private long receivedWindows;
+    private int secondsSinceWindow = PAUSE_SECONDS;
+
+    /** @param createdNanos the time of the edit, just before which the window may have been full */
+    PauseWatch(EventLoop loop, long createdNanos) {
+        this.loop = loop;
+        windowAtNanos = createdNanos;
+    }
+
+    void windowArrived() {
+        windowAtNanos = loop.nanoTime();
+        reconnectsLeft = RECONNECTS_PER_WINDOW;
+    }
+
+    /** Reports a possible reconnect, after which a shared connection is still the same object. */
+    void interrupted() {
+        sampled = null;
+    }
+
+    /**
+     * Call it once a second.
+     *
+     * @param doubled whether the traffic consists of the duplicates of new messages
+     */
+    void sample(SubscribingConnection connection, long total, boolean doubled) {
+        secondsSinceWindow = total / WINDOW > receivedWindows ? 0 : secondsSinceWindow + 1;
+        receivedWindows = total / WINDOW;
+        if (!connection.equals(sampled)) {
+            reconnected(connection);
+        }
+        if (!answered.get()) {
+            unansweredSeconds++;
+            return;
+        }
+        if (total > totals[3]) {
+            AtomicBoolean response = new AtomicBoolean();
+            answered = response;
+            connection.ping(() -> response.set(true));
+        }
+        endInterval(total, doubled);
+    }
+
+    /** A window that was due during the outage may come only after another pause. */
+    private void reconnected(SubscribingConnection connection) {
+        sampled = connection;
+        answered = new AtomicBoolean(true);
+        if (reconnectsLeft > 0) {
+            reconnectsLeft--;
+            windowAtNanos = loop.nanoTime();
+        }
+    }
+
+    private void endInterval(long total, boolean doubled) {
+        long lastTwo = total - totals[2];
+        boolean staysFull = unansweredSeconds > 0 && !doubled;
+        if (lastTwo >= WINDOW && (staysFull || WINDOWED.isSurge(lastTwo, totals[2] - totals[0]))) {
+            windowArrived();
+        }
+        System.arraycopy(totals, 1, totals, 0, 3);
+        totals[3] = total;
+        unansweredSeconds = 0;
+    }
+
+    /** Whether the present traffic may be only the new messages that overtake a paused backlog. */
+    boolean mayHideInTraffic() {
+        // The limit is for a broker that ignores pings.
+        boolean windowMayBeArriving = unansweredSeconds > 0 && unansweredSeconds < PAUSE_SECONDS;
+        return windowMayBeArriving || windowWasFull();
+    }
+
+    /** Waiting in silence causes no duplicates, so any messages count as a window here, whatever their pace. */
+    boolean mayExplainSilence(boolean keptUp) {
+        return secondsSinceWindow < PAUSE_SECONDS || (!keptUp && windowWasFull());
+    }
+
+    private boolean windowWasFull() {
+        return Duration.ofNanos(loop.nanoTime() - windowAtNanos).toSeconds() < PAUSE_SECONDS;
+    }
+}
