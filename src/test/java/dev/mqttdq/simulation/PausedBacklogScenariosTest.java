@@ -86,6 +86,30 @@ class PausedBacklogScenariosTest {
         assertThat(receivedBacklog()).isEqualTo(BACKLOG);
     }
 
+    @Test
+    void anOutageDoesNotCountAsAPauseThatBeganBeforeTheEdit() {
+        queueBacklog(200);
+        reloadDuringFirstPause(WIDENED);
+        publishLive(40, 17);
+        site.uplink.setState(Link.State.REFUSING);
+        site.run(ofSeconds(34));
+        site.uplink.setState(Link.State.UP);
+        publishLive(20, 150);
+
+        assertThat(receivedBacklog()).isEqualTo(BACKLOG);
+    }
+
+    @Test
+    void duplicatesThatOccupyMostOfTheWindowDoNotHideTheBacklog() {
+        site.uplink = new Link(site.scheduler, site.cloud, ofMillis(300));
+        queueBacklog(100_000);
+        site.begin(WIDENED);
+        publishLive(600, 55);
+        site.run();
+
+        assertThat(receivedBacklog()).isEqualTo(BACKLOG);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {50, 600})
     void steadyDuplicatesDoNotProlongTheWait(int liveRate) {

@@ -70,7 +70,6 @@ public final class CatchUp {
     private int readingSeconds;
     private int lightSeconds;
     private int emptyProbes;
-
     private boolean probing;
     private boolean keptUp;
     private boolean hadLongBacklog;
@@ -210,7 +209,6 @@ public final class CatchUp {
         long arrived = intake.arrivals() - lastArrivals;
         lastArrivals += arrived;
         boolean heavy = delivery().isHeavy(arrived, arrivedBefore);
-
         boolean pauses = delivery() == BacklogDelivery.WINDOWED;
         if (pauses) {
             watchForWindow(connection, arrived, heavy);
@@ -224,14 +222,11 @@ public final class CatchUp {
     }
 
     private void watchForWindow(SubscribingConnection connection, long arrived, boolean heavy) {
-        pause.sample(connection, lastArrivals, isDoubled());
-        if (isDoubled() ? delivery().isSurge(arrived, arrivedBefore) : heavy) {
+        boolean doubled = duplicates != null && duplicates.keptArriving();
+        pause.sample(connection, lastArrivals, doubled);
+        if (doubled ? delivery().isSurge(arrived, arrivedBefore) : heavy) {
             pause.windowArrived();
         }
-    }
-
-    private boolean isDoubled() {
-        return duplicates != null && duplicates.areArriving();
     }
 
     private BacklogDelivery delivery() {
@@ -275,7 +270,6 @@ public final class CatchUp {
         } else if (deliversToOtherBridges(connection)) {
             readingSeconds++;
         }
-
         if (stalled || heavy) {
             keptUp = false;
             lightSeconds = 0;
@@ -300,7 +294,7 @@ public final class CatchUp {
         boolean shortIsEnough = keptUp || expectsShortBacklog || oftenEmpty;
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
-        boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && isDoubled();
+        boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
         boolean mayEnd = (keepsUp || mayOverflow) && !mayBePaused;
         if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
             return false;

@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.message.TopicFilters;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Recognizes the duplicates that an old and a new filter cause. They were published after the edit, so the backlog has
@@ -32,6 +33,7 @@ public final class OverlapDuplicates {
     private int neededScore = EVEN_RUNS_ALONE;
     private long score;
     private volatile boolean arriving;
+    private final AtomicBoolean interrupted = new AtomicBoolean();
 
     OverlapDuplicates(TopicFilters earlier, TopicFilters current) {
         this.earlier = earlier;
@@ -55,7 +57,6 @@ public final class OverlapDuplicates {
             oddRunsInARow = 0;
         } else {
             if (++oddRunsInARow == TELLING_ODD_RUNS) {
-
                 neededScore = EVEN_RUNS_AFTER_ODD;
             }
             score = Math.max(0, score - ODD_RUN_PENALTY);
@@ -63,9 +64,17 @@ public final class OverlapDuplicates {
         runLength = 0;
         score = Math.min(score, neededScore + MAX_SURPLUS);
         arriving = score >= neededScore;
+        if (!arriving) {
+            interrupted.set(true);
+        }
     }
 
     boolean areArriving() {
         return arriving;
+    }
+
+    /** Whether they have been arriving ever since the last call. At a high rate, a burst of backlog is soon over. */
+    boolean keptArriving() {
+        return !interrupted.getAndSet(false) && arriving;
     }
 }

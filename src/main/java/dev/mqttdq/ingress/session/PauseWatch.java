@@ -30,7 +30,8 @@ final class PauseWatch {
     private AtomicBoolean answered = new AtomicBoolean(true);
     private int unansweredSeconds;
     private long windowAtNanos;
-    private int reconnectsLeft;
+    private boolean wasConnected;
+    private int reconnectsLeft = RECONNECTS_PER_WINDOW;
     private long receivedWindows;
     private int secondsSinceWindow = PAUSE_SECONDS;
 
@@ -77,10 +78,11 @@ final class PauseWatch {
     private void reconnected(SubscribingConnection connection) {
         sampled = connection;
         answered = new AtomicBoolean(true);
-        if (reconnectsLeft > 0) {
+        if (wasConnected && reconnectsLeft > 0) {
             reconnectsLeft--;
             windowAtNanos = loop.nanoTime();
         }
+        wasConnected = true;
     }
 
     private void endInterval(long total, boolean doubled) {
