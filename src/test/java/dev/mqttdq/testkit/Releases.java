@@ -11,9 +11,18 @@ import java.util.List;
  */
 public final class Releases {
 
-    /** The commits of versions 0.1.0 to 0.9.0. */
+    /** The commits of versions 0.1.0 to 0.10.0. */
     public static final List<String> ALL = List.of(
-            "9966f4f", "a2d9aea", "423ecbbd", "691928e9", "741382d0", "c08f05df", "a4d19e65", "afc57e35", "5de791fe");
+            "9966f4f",
+            "a2d9aea",
+            "423ecbbd",
+            "691928e9",
+            "741382d0",
+            "c08f05df",
+            "a4d19e65",
+            "afc57e35",
+            "5de791fe",
+            "5d338352");
 
     public static final String LATEST = ALL.get(ALL.size() - 1);
 

@@ -74,7 +74,17 @@ class UpgradeIT {
     /** The first release has another peer protocol. */
     @ParameterizedTest
     @ValueSource(
-            strings = {"a2d9aea", "423ecbbd", "691928e9", "741382d0", "c08f05df", "a4d19e65", "afc57e35", "5de791fe"})
+            strings = {
+                "a2d9aea",
+                "423ecbbd",
+                "691928e9",
+                "741382d0",
+                "c08f05df",
+                "a4d19e65",
+                "afc57e35",
+                "5de791fe",
+                "5d338352"
+            })
     void threeInstancesUpgradeOneByOneUnderTraffic(String release) {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
                 .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
