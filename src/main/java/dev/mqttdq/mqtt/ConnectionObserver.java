@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
@@ -41,6 +42,14 @@ public interface ConnectionObserver {
 
     /** Raises that number, or resets it with 0. */
     default void countUnconfirmed(int connections) {}
+
+    /** Lowers a new connection's limits to those that the broker has enforced before. */
+    default Connack limit(MqttConnection connection, Connack announced) {
+        return announced;
+    }
+
+    /** The broker has closed the connection with "receive maximum exceeded", with so many messages in flight. */
+    default void inflightExceeded(MqttConnection connection, int messages, int qos2) {}
 
     /** An accepted connection has ended. */
     default void lost(MqttConnection connection, Disconnect facts) {}

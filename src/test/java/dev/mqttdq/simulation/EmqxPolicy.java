@@ -18,8 +18,6 @@ import java.util.function.Predicate;
 /** What a single node of EMQX 6.2.2 was observed to do. The fields stand for its settings, with their defaults. */
 final class EmqxPolicy implements BrokerPolicy {
 
-    private static final int MAX_INFLIGHT = 32;
-    private static final int MAX_AWAITING_RELEASE = 100;
     private static final int MAX_RETAINED_PER_SECOND = 1_000;
 
     /** About where messages of 256 bytes exceed the memory that {@code force_shutdown} allows a session. */
@@ -30,6 +28,8 @@ final class EmqxPolicy implements BrokerPolicy {
     private static final int NOT_AUTHORIZED = 0x87;
     private static final int RECEIVE_MAXIMUM_EXCEEDED = 0x93;
 
+    int maxInflight = 32;
+    int maxAwaitingRelease = 100;
     int maxQueueLength = 1_000;
     boolean forceShutdown = true;
     boolean queuesEnabled;
@@ -96,7 +96,7 @@ final class EmqxPolicy implements BrokerPolicy {
 
     @Override
     public void announce(MqttProperties limits) {
-        limits.add(new MqttProperties.IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, MAX_INFLIGHT));
+        limits.add(new MqttProperties.IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, maxInflight));
         limits.add(new MqttProperties.IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, 1 << 20));
         limits.add(new MqttProperties.IntegerProperty(MqttProperties.TOPIC_ALIAS_MAXIMUM, 65_535));
     }
@@ -122,7 +122,7 @@ final class EmqxPolicy implements BrokerPolicy {
 
     @Override
     public int window(int requested) {
-        return Math.min(requested, MAX_INFLIGHT);
+        return Math.min(requested, maxInflight);
     }
 
     @Override
@@ -134,7 +134,7 @@ final class EmqxPolicy implements BrokerPolicy {
         if (message.qos() < 2) {
             return Verdict.ACCEPT;
         }
-        if (connection.session.unreleased.size() >= MAX_AWAITING_RELEASE) {
+        if (connection.session.unreleased.size() >= maxAwaitingRelease) {
             return Verdict.disconnect(RECEIVE_MAXIMUM_EXCEEDED);
         }
         return duplicate ? Verdict.DISCARD : Verdict.ACCEPT;

@@ -225,6 +225,38 @@ class EmqxScenariosTest {
         assertThat(site.bridge("up").advice()).isNull();
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            100  | remotes.cloud.profile = emqx                                             | 0
+            30   | remotes.cloud { profile = emqx, profile_limits.max_inflight_qos2 = 30 }  | 0
+            100  | remotes.cloud { profile = emqx, profile_limits.max_inflight_qos2 = 500 } | 1
+            100  | ''                                                                       | 1
+            100  | remotes.cloud.connections = 1                                            | 1
+            100  | bridges.up.remote_session = persistent                                   | 1
+            30   | ''                                                                       | 3
+            1000 | ''                                                                       | 0
+            """)
+    void drainsAQos2BacklogWithinALimitThatTheBrokerDoesNotAnnounce(int limit, String setting, int closes) {
+        local.maxQueueLength = 2_000;
+        cloud.maxInflight = 1_000;
+        cloud.maxAwaitingRelease = limit;
+        site.start(UP + "bridges.up { pool_size = 1, max_inflight = 1000 }\n" + setting);
+        site.pause("up", true);
+        publish(2_000, 2, false);
+        site.run();
+
+        site.pause("up", false);
+
+        assertThat(site.bridge("up").connectors().get(0).reconnects()).isEqualTo(closes);
+        assertThat(site.cloud.published("a/#").stream()
+                        .map(Publication::topic)
+                        .distinct()
+                        .count())
+                .isEqualTo(2_000);
+        assertThat(delivered()).isLessThanOrEqualTo(2_000 + closes * limit);
+        assertThat(warnings().contains("inflight_limited")).isEqualTo(closes > 0);
+    }
+
     @Test
     void aRestartIsALostSessionAndNoFurtherDrop() {
         site.start(UP);

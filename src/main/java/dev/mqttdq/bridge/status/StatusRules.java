@@ -136,7 +136,8 @@ public final class StatusRules {
                 && bridge.link().bottleneck() == Bottleneck.RECEIVE_MAXIMUM
                 && bridge.oldestAgeMs() > NOTICEABLE_DELAY.toMillis()) {
             return "The remote's in-flight limit (Receive Maximum) limits throughput: raise it at the remote"
-                    + " (mqtt.max_inflight in EMQX), raise pool_size and buffer_pool_size, or set batch.topic";
+                    + " (in EMQX mqtt.max_inflight; for over 100 QoS 2 messages also mqtt.max_awaiting_rel, with"
+                    + " profile_limits.max_inflight_qos2 here), raise pool_size and buffer_pool_size, or set batch.topic";
         }
         return finding == Finding.OK && bridge.outlook().fullAt() != null
                 ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"

@@ -18,6 +18,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param maxTopicBytes Maximum topic length in bytes; 0 uses the profile's value.
  * @param maxTopicLevels Maximum number of topic levels; 0 uses the profile's value.
  * @param maxInflight Maximum in-flight messages per connection; 0 uses the profile's value.
+ * @param maxInflightQos2 Maximum in-flight QoS 2 messages per connection; 0 uses the profile's value, which is 100 for
+ *     EMQX.
  * @param maxPublishRate Maximum messages per second per connection; 0 uses the profile's value.
  * @param maxRetainedRate Maximum retained messages per second over all bridges; 0 uses the profile's value.
  */
@@ -29,10 +31,12 @@ public record ProfileOverrides(
         @Quiet @DefaultValue("0") @Min(0) int maxTopicBytes,
         @Quiet @DefaultValue("0") @Min(0) int maxTopicLevels,
         @Quiet @DefaultValue("0") @Min(0) int maxInflight,
+        @Quiet @DefaultValue("0") @Min(0) int maxInflightQos2,
         @Quiet @DefaultValue("0") @Min(0) int maxPublishRate,
         @Quiet @DefaultValue("0") @Min(0) int maxRetainedRate) {
 
-    public static final ProfileOverrides NONE = new ProfileOverrides(null, Switch.AUTO, Switch.AUTO, 0, 0, 0, 0, 0, 0);
+    public static final ProfileOverrides NONE =
+            new ProfileOverrides(null, Switch.AUTO, Switch.AUTO, 0, 0, 0, 0, 0, 0, 0);
 
     public Profile.Limits limitsOf(Profile profile) {
         Profile.Limits base = profile.limits();
@@ -45,6 +49,7 @@ public record ProfileOverrides(
                 or(maxTopicLevels, base.levels()),
                 base.keepalive(),
                 or(maxInflight, base.inflight()),
+                or(maxInflightQos2, base.inflightQos2()),
                 or(maxPublishRate, base.rate()));
     }
 

@@ -16,26 +16,29 @@ import java.util.stream.Stream;
 public enum Profile {
     AWS_IOT_CORE(
             ".*\\.iot\\.[a-z0-9-]+\\.amazonaws\\.com(\\.cn)?",
-            new Limits(Qos.AT_LEAST_ONCE, true, true, 128 << 10, 256, 8, 1_200, 100, 100),
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 128 << 10, 256, 8, 1_200, 100, 65_535, 100),
             ".*"),
     AZURE_EVENT_GRID(
             ".*\\.ts\\.eventgrid\\.azure\\.net",
-            new Limits(Qos.AT_LEAST_ONCE, true, true, 1 << 20, 256, 15, 1_160, 1_000, 1_000),
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 1 << 20, 256, 15, 1_160, 1_000, 65_535, 1_000),
             ".*"),
     AZURE_IOT_HUB(
             ".*\\.azure-devices\\.(net|cn)",
-            new Limits(Qos.AT_LEAST_ONCE, true, true, 256 << 10, 65_535, 65_535, 1_177, 65_535, 0),
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 256 << 10, 65_535, 65_535, 1_177, 65_535, 65_535, 0),
             "devices/[^/]+/(modules/[^/]+/)?messages/events/.*|\\$iothub/.*"),
     HIVEMQ_CLOUD(
             ".*\\.hivemq\\.cloud",
-            new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 0),
+            new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 65_535, 0),
             ".*"),
     EMQX_CLOUD(
             ".*\\.(emqxsl\\.com|emqx\\.cloud|emqxcloud\\.com)",
-            new Limits(Qos.EXACTLY_ONCE, true, true, 1 << 20, 65_535, 65_535, 65_535, 65_535, 0),
+            new Limits(Qos.EXACTLY_ONCE, true, true, 1 << 20, 65_535, 65_535, 65_535, 65_535, 100, 0),
             ".*"),
     /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
-    EMQX("(?!)", new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 0), ".*");
+    EMQX(
+            "(?!)",
+            new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 100, 0),
+            ".*");
 
     /** The part of a topic that AWS does not count: the name of the rule that receives the message. */
     private static final Pattern RULE = Pattern.compile("^\\$aws/rules/[^/]+/");
@@ -58,6 +61,7 @@ public enum Profile {
      * @param levels most levels of a topic
      * @param keepalive the longest, in seconds
      * @param inflight most unacknowledged messages of a connection
+     * @param inflightQos2 most open QoS 2 exchanges of a connection; at EMQX, {@code mqtt.max_awaiting_rel}
      * @param rate most messages of a connection in a second; 0 for no limit
      */
     public record Limits(
@@ -69,6 +73,7 @@ public enum Profile {
             int levels,
             int keepalive,
             int inflight,
+            int inflightQos2,
             int rate) {}
 
     public Limits limits() {

@@ -5,6 +5,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
@@ -80,12 +81,14 @@ final class BrokerWatch implements ConnectionObserver {
 
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
     private int unconfirmed;
+    private InflightLimit inflightLimit;
 
     /** The settings at the last ban; null if there was none. */
     private @Nullable BrokerSettings banning;
 
     BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
         key = broker.key();
+        inflightLimit = InflightLimit.none(broker);
         displayName = broker.displayName();
         nanoTime = ioThread::nanoTime;
         loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
@@ -221,6 +224,21 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     @Override
+    public synchronized Connack limit(MqttConnection connection, Connack announced) {
+        BrokerSettings broker = of(connection).settings.broker();
+        if (!broker.equals(inflightLimit.broker())) {
+            inflightLimit = InflightLimit.none(broker);
+        }
+        return announced.withInflightAtMost(inflightLimit.messages(), inflightLimit.qos2());
+    }
+
+    @Override
+    public synchronized void inflightExceeded(MqttConnection connection, int messages, int qos2) {
+        inflightLimit = inflightLimit.below(messages, qos2);
+        inflightLimit.warning().ifPresent(this::log);
+    }
+
+    @Override
     public synchronized void lost(MqttConnection connection, Disconnect facts) {
         long now = nanoTime.getAsLong();
         Watched watched = of(connection);
@@ -281,6 +299,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (!ignoringPings.isEmpty() || unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
             warnings.add(pingWarning());
         }
+        inflightLimit.warning().ifPresent(warnings::add);
         substituteIds.values().stream().findFirst().ifPresent(warnings::add);
         return warnings;
     }

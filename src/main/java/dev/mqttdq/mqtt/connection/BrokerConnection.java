@@ -18,6 +18,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Suback;
 import io.netty.channel.EventLoop;
@@ -122,7 +123,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     void ready(Connack connack) {
         Profile.Limits profile = broker.limits();
-        Connack limits = profile == null ? connack : connack.within(profile);
+        Connack limits = observer.limit(this, profile == null ? connack : connack.within(profile));
         window = new PublishWindow(
                 pipeline().outbound, thread, limits, profile == null ? 0 : profile.rate(), broker.profile());
         window.holdWhile(observer::holdsPublishing);
@@ -369,6 +370,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 soleSender.inflight(),
                 window == null ? 0 : window.inflight() - soleSender.inflight(),
                 subscribing.isEmpty() ? null : subscribing.get(0));
+        if (failure.code() == ReasonCodes.RECEIVE_MAXIMUM_EXCEEDED && window != null) {
+            observer.inflightExceeded(this, window.unacknowledged(), window.openQos2());
+        }
         observer.lost(this, facts);
         return failure.with(facts);
     }

@@ -122,6 +122,15 @@ public final class PublishWindow {
         return inflight;
     }
 
+    /** The QoS 1 and 2 messages in flight. */
+    int unacknowledged() {
+        return unacknowledged;
+    }
+
+    int openQos2() {
+        return qos2;
+    }
+
     /** Whether messages wait for the rate limit. Thread-safe. */
     boolean isRateLimited() {
         return rateLimited;

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * only.
  *
  * @param receiveMaximum maximum number of unacknowledged QoS 1 and 2 messages
+ * @param maximumOpenQos2 the number of open QoS 2 exchanges at which no further QoS 1 or 2 message may be sent; no
+ *     broker announces it
  * @param maximumPacketSize largest packet it accepts, in bytes
  * @param maximumQos highest QoS it accepts
  * @param retainAvailable whether it accepts retained messages
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record Connack(
         boolean sessionPresent,
         int receiveMaximum,
+        int maximumOpenQos2,
         long maximumPacketSize,
         Qos maximumQos,
         boolean retainAvailable,
@@ -47,20 +50,46 @@ public record Connack(
     public static final Connack UNLIMITED =
             new Connack(false, 65_535, 268_435_455L + 5, Qos.EXACTLY_ONCE, true, Features.ALL);
 
+    /** Creates the limits of a CONNACK packet. */
+    public Connack(
+            boolean sessionPresent,
+            int receiveMaximum,
+            long maximumPacketSize,
+            Qos maximumQos,
+            boolean retainAvailable,
+            Features features) {
+        this(
+                sessionPresent,
+                receiveMaximum,
+                features.version() == ProtocolVersion.V5 ? Integer.MAX_VALUE : MAX_OPEN_QOS2_BEFORE_V5,
+                maximumPacketSize,
+                maximumQos,
+                retainAvailable,
+                features);
+    }
+
     /** Applies the limits of a cloud provider that does not announce them. */
     public Connack within(Profile.Limits limits) {
         return new Connack(
                 sessionPresent,
                 Math.min(receiveMaximum, limits.inflight()),
+                Math.min(maximumOpenQos2, limits.inflightQos2()),
                 maximumPacketSize,
                 maximumQos.atMost(limits.qos()),
                 retainAvailable && limits.retained(),
                 features);
     }
 
-    /** The number of open QoS 2 exchanges at which no further QoS 1 or 2 message may be sent. */
-    public int maximumOpenQos2() {
-        return features.version() == ProtocolVersion.V5 ? Integer.MAX_VALUE : MAX_OPEN_QOS2_BEFORE_V5;
+    /** Lowers the limits on the messages in flight. */
+    public Connack withInflightAtMost(int messages, int qos2) {
+        return new Connack(
+                sessionPresent,
+                Math.min(receiveMaximum, messages),
+                Math.min(maximumOpenQos2, qos2),
+                maximumPacketSize,
+                maximumQos,
+                retainAvailable,
+                features);
     }
 
     public Connack withoutSession() {
@@ -68,13 +97,15 @@ public record Connack(
     }
 
     public Connack withSession(boolean present) {
-        return new Connack(present, receiveMaximum, maximumPacketSize, maximumQos, retainAvailable, features);
+        return new Connack(
+                present, receiveMaximum, maximumOpenQos2, maximumPacketSize, maximumQos, retainAvailable, features);
     }
 
     public Connack withoutQos2() {
         return new Connack(
                 sessionPresent,
                 receiveMaximum,
+                maximumOpenQos2,
                 maximumPacketSize,
                 maximumQos.atMost(Qos.AT_LEAST_ONCE),
                 retainAvailable,

@@ -11,6 +11,7 @@ public final class ReasonCodes {
     public static final int SESSION_TAKEN_OVER = 0x8e;
     public static final int PACKET_ID_IN_USE = 0x91;
     public static final int PACKET_ID_NOT_FOUND = 0x92;
+    public static final int RECEIVE_MAXIMUM_EXCEEDED = 0x93;
     public static final int PACKET_TOO_LARGE = 0x95;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
@@ -59,7 +60,7 @@ public final class ReasonCodes {
 
     /** The DISCONNECT codes whose cause is independent of any message. */
     private static final Set<Integer> OF_THE_BROKER =
-            Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
+            Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x93, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
 
     private static final Set<Integer> DEFECTS = Set.of(0x90, PACKET_TOO_LARGE, 0x99, 0x9a, 0x9b);
 
