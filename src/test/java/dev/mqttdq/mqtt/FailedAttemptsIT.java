@@ -185,7 +185,7 @@ class FailedAttemptsIT {
     private SupervisedConnection session(String clientId, ProtocolVersion version, int port) {
         // The connect budget refills as fast as the back-off below.
         BrokerSettings.LinkSettings link =
-                new BrokerSettings.LinkSettings(null, null, Duration.ofMillis(1), 0, 0, null, true);
+                new BrokerSettings.LinkSettings(null, null, Duration.ofMillis(1), 0, 0, null, true, true);
         BrokerSettings broker = Records.copy(
                 BrokerSettings.class,
                 TestSessions.at(port, SslSettings.OFF, version, 0).broker(),

@@ -122,6 +122,7 @@ final class Scenario {
             Map.entry("clientid", List.of("device-HOST")),
             Map.entry("clientid_prefix", List.of("north-HOST-")),
             Map.entry("topic_aliases", List.of(false)),
+            Map.entry("require_site_tags", List.of(false)),
             Map.entry("proto_ver", List.of("v4", "v5")),
             Map.entry("keepalive_s", List.of(10)),
             Map.entry("receive_maximum", List.of(1, 10)),

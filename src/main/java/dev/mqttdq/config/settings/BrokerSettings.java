@@ -227,6 +227,8 @@ public record BrokerSettings(
      *     one connection, with this broker's {@code proto_ver} and {@code keepalive_s}. QoS 2 is published as QoS 1
      *     unless {@code session_expiry_s} is 0.
      * @param topicAliases Whether bridges use topic aliases if an MQTT 5 broker offers them.
+     * @param requireSiteTags Whether bridges with {@code site} require MQTT 5 at this remote. With {@code false} and
+     *     MQTT 3.1.1, only the local broker carries the tag: nothing loops, but a message can come back once.
      */
     public record LinkSettings(
             @Nullable List<ServerAddress> fallbackServers,
@@ -235,9 +237,10 @@ public record BrokerSettings(
             @Quiet @DefaultValue("0") @Min(0) int maxConnectsPerMinute,
             @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
             @Nullable String clientid,
-            @Quiet @DefaultValue("true") boolean topicAliases) {
+            @Quiet @DefaultValue("true") boolean topicAliases,
+            @Quiet @DefaultValue("true") boolean requireSiteTags) {
 
-        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true);
+        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true, true);
     }
 
     /** The server followed by its fallbacks. */

@@ -138,7 +138,7 @@ public record LocalSubscription(
     /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
     public ConnectionSettings sessionSettings(Duration expiry) {
         ConnectionSettings settings = ConnectionSettings.ofReceiver(source, wireClientId(), expiry);
-        return wanted.site() == null && wanted.maxHops() == 0
+        return (wanted.site() == null || !source.link().requireSiteTags()) && wanted.maxHops() == 0
                 ? settings
                 : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));
     }
