@@ -18,20 +18,60 @@ class ImportScenariosTest {
     @CsvSource({"true, 12500", "false, 100"})
     void eachRetainedMessageCrossesTheLinkOnce(boolean atRemote, int topics, @TempDir Path directory)
             throws IOException {
-        Path file = Files.writeString(directory.resolve("mosquitto.conf"), """
-                listener 1883
-                connection cloud
-                address 127.0.0.1:1884
-                topic state/# both 1
-                """);
         try (ScriptedSite site = new ScriptedSite(directory)) {
             IntStream.range(0, topics).forEach(i -> (atRemote ? site.cloud : site.local).retain(1, "state/" + i, "on"));
 
-            site.start(MosquittoImport.convert(file).replace("localhost", "127.0.0.1"));
+            site.start(imported(directory, "topic state/# both 1"));
 
             assertThat(site.bridge("cloud-in").counts().publish()).isEqualTo(atRemote ? topics : 0);
             assertThat(site.bridge("cloud-out").counts().publish()).isEqualTo(atRemote ? 0 : topics);
             assertThat(site.bridge("cloud-in").sourceReport().echoes()).isZero();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, ''",
+        "false, ''",
+        "false, bridge_protocol_version mqttv311",
+        "false, bridge_protocol_version mqttv311;try_private false",
+        "true, remote_clientid site",
+        "false, remote_clientid site"
+    })
+    void anIncomingMessageDoesNotGoOutAgain(boolean remoteHasV5, String options, @TempDir Path directory)
+            throws IOException {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.cloud.supportsV5 = remoteHasV5;
+            site.start(imported(directory, "topic # in 1 \"\" to_site/;topic # out 0 \"\" from_site/;" + options));
+
+            site.cloud.publish("to_site/lamp/set", "command");
+            site.local.publish("lamp/state", "reading");
+            site.run();
+
+            assertThat(site.local.values("lamp/set")).containsExactly("command");
+            assertThat(site.cloud.values("from_site/#")).containsExactly("reading");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, ''", "false, ''", "false, topic b out 1", "false, remote_clientid site"})
+    void anOutgoingMessageComesBackOnlyWithoutMqtt5(boolean remoteHasV5, String options, @TempDir Path directory)
+            throws IOException {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.cloud.supportsV5 = remoteHasV5;
+            site.start(imported(directory, "topic # out 1 up/ \"\";topic # in 1 down/ \"\";" + options));
+
+            site.local.publish("up/a", "reading");
+            site.run();
+
+            assertThat(site.cloud.values("#")).containsExactly("reading");
+            assertThat(site.local.values("down/#")).hasSize(remoteHasV5 ? 0 : 1);
+        }
+    }
+
+    private static String imported(Path directory, String lines) throws IOException {
+        String text = "listener 1883;connection cloud;address 127.0.0.1:1884;" + lines;
+        Path file = Files.writeString(directory.resolve("mosquitto.conf"), text.replace(';', '\n'));
+        return MosquittoImport.convert(file).replace("localhost", "127.0.0.1");
     }
 }

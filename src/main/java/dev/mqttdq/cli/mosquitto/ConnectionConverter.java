@@ -3,7 +3,6 @@ package dev.mqttdq.cli.mosquitto;
 import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
 import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
 import dev.mqttdq.config.value.SitePlaceholders;
-import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +38,10 @@ final class ConnectionConverter {
     private final HoconSection remote;
     private final List<TopicRule> rules = new ArrayList<>();
     private final boolean bidirectional;
+
+    /** Whether an incoming rule matches outgoing messages, which only a tag at the remote can tell from others. */
+    private final boolean remoteEchoes;
+
     private final Set<String> used = new HashSet<>(Set.of("topic", "local_username", "local_password"));
 
     /** Null unless this connection's {@code notification_topic} is imported. */
@@ -63,7 +67,12 @@ final class ConnectionConverter {
                                     .describe("WARNING: not imported: '" + rule.filter() + "' " + problem)),
                             () -> rules.add(rule));
         }
-        bidirectional = rules.stream().anyMatch(rule -> rules.stream().anyMatch(rule::loopsWith));
+        bidirectional = anyPair(TopicRule::loopsWith);
+        remoteEchoes = anyPair((one, other) -> one.outgoing() && one.feeds(other));
+    }
+
+    private boolean anyPair(BiPredicate<TopicRule, TopicRule> relation) {
+        return rules.stream().anyMatch(one -> rules.stream().anyMatch(other -> relation.test(one, other)));
     }
 
     /**
@@ -105,12 +114,7 @@ final class ConnectionConverter {
                 .mapToInt(TopicRule::qos)
                 .max()
                 .ifPresent(this::convertSubscription);
-        if (bidirectional) {
-            remote.comment("""
-                    WARNING: some topics are bridged in both directions. Remove this connection from mosquitto and restart it
-                    BEFORE you start mqtt-dq, or messages will loop endlessly. The site setting stops echoes, and needs MQTT 5
-                    on both brokers. See docs/migration/from-mosquitto.md#switch-over""");
-        }
+        convertEchoPrevention();
         List<HoconSection> sections = new ArrayList<>(List.of(remote));
         Map<Boolean, Integer> counts = new HashMap<>();
         Map<HoconSection, List<TopicRule>> bridges = new LinkedHashMap<>();
@@ -128,7 +132,7 @@ final class ConnectionConverter {
             remote.remove("clientid_prefix");
             sections.stream()
                     .filter(section -> section.has("remote", name))
-                    .forEach(bridge -> bridge.remove("proto_ver", "clientid_prefix", "keepalive_s"));
+                    .forEach(bridge -> bridge.remove("proto_ver", "proto_fallback", "clientid_prefix", "keepalive_s"));
         }
         connection.options().stream().flatMap(SurprisingLines::warningsOf).forEach(remote::comment);
         UnstatedDifferences.of(connection, global, rules, exactId).forEach(remote::comment);
@@ -137,7 +141,8 @@ final class ConnectionConverter {
                     The remote sends outgoing messages on bidirectional topics back, which doubles their traffic. Setting
                     clientid avoids that, if its limits are acceptable.""");
         }
-        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1;
+        // Shared connections cannot fall back to MQTT 3.1.1.
+        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1 && (bidirectional || !remoteEchoes);
         if (shared) {
             remote.put("connections", 1);
         }
@@ -149,6 +154,26 @@ final class ConnectionConverter {
                 .filter(option -> !used.contains(option.key()))
                 .forEach(option -> remote.comment(option.describe(difference(option.key()))));
         return sections;
+    }
+
+    /** mosquitto never returns a message over the connection that brought it. The bridges' site does the same. */
+    private void convertEchoPrevention() {
+        if (bidirectional) {
+            remote.comment("""
+                    WARNING: some topics are bridged in both directions. Remove this connection from mosquitto and restart it
+                    BEFORE you start mqtt-dq, or messages will loop endlessly. The site setting stops echoes, and needs MQTT 5
+                    on both brokers. See docs/migration/from-mosquitto.md#switch-over""");
+        } else if (anyPair(TopicRule::feeds)) {
+            remote.put("require_site_tags", false);
+            remote.comment("""
+                    WARNING: one topic line matches the output of another. Remove this connection from mosquitto and restart it
+                    BEFORE you start mqtt-dq, or each will send the other's messages back. The site setting stops echoes, and
+                    needs MQTT 5 on the local broker. See docs/migration/from-mosquitto.md#switch-over""");
+            if (remoteEchoes) {
+                remote.comment(
+                        "WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic.");
+            }
+        }
     }
 
     /** mosquitto resumes its session at the remote by default, which keeps QoS 2 free of duplicates. */
@@ -230,12 +255,7 @@ final class ConnectionConverter {
 
     /** One session cannot tell the messages of such bridges apart. */
     private boolean incomingBridgesOverlap() {
-        List<TopicRule> incoming =
-                rules.stream().filter(rule -> !rule.outgoing()).toList();
-        return incoming.stream()
-                .anyMatch(one -> incoming.stream()
-                        .anyMatch(other -> !one.mapping().equals(other.mapping())
-                                && new FilterLevels(one.filter()).overlaps(new FilterLevels(other.filter()))));
+        return anyPair((one, other) -> !one.outgoing() && one.competesWith(other));
     }
 
     private void convertAddress() {
@@ -336,11 +356,14 @@ final class ConnectionConverter {
             bridge.put("remote", name);
             bridge.put(
                     "proto_ver",
-                    bidirectional
+                    remoteEchoes
                             ? "v5"
                             : use("bridge_protocol_version")
                                     .map(ConnectionConverter::version)
                                     .orElse("v4"));
+            if (remoteEchoes && !bidirectional) {
+                bridge.put("proto_fallback", true);
+            }
             convertWindow(bridge);
             bridge.put("clientid_prefix", clientId + suffix + "-");
             convertKeepalive(bridge);
@@ -363,7 +386,7 @@ final class ConnectionConverter {
         }
         bridge.put("remote_topic", mapping.template());
         convertQos(bridge, group);
-        if (bidirectional && group.stream().anyMatch(rule -> rules.stream().anyMatch(rule::meets))) {
+        if (group.stream().anyMatch(rule -> rules.stream().anyMatch(rule::meets))) {
             // Sites may share a host name or, with separate accounts, a client ID.
             bridge.put("site", SitePlaceholders.SITE_ID + "." + name);
         }

@@ -55,15 +55,23 @@ record TopicRule(Directive directive, boolean outgoing, String pattern, int qos,
 
     /** Whether each rule forwards the other's output. */
     boolean loopsWith(TopicRule other) {
-        return outgoing != other.outgoing && feeds(other) && other.feeds(this);
+        return feeds(other) && other.feeds(this);
     }
 
     /** Whether one of the rules forwards the other's output. */
     boolean meets(TopicRule other) {
-        return outgoing != other.outgoing && (feeds(other) || other.feeds(this));
+        return feeds(other) || other.feeds(this);
     }
 
-    private boolean feeds(TopicRule other) {
-        return new FilterLevels(to + pattern).overlaps(new FilterLevels(other.filter()));
+    /** Whether both rules take the same message, and give it different prefixes. */
+    boolean competesWith(TopicRule other) {
+        return outgoing == other.outgoing
+                && !mapping().equals(other.mapping())
+                && new FilterLevels(filter()).overlaps(new FilterLevels(other.filter()));
+    }
+
+    /** Whether the other rule would send this one's output back. */
+    boolean feeds(TopicRule other) {
+        return outgoing != other.outgoing && new FilterLevels(to + pattern).overlaps(new FilterLevels(other.filter()));
     }
 }

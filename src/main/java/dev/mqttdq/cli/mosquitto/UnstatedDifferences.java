@@ -22,6 +22,14 @@ final class UnstatedDifferences {
         if (Stream.of(true, false).anyMatch(outgoing -> bridges(rules, outgoing) > 1)) {
             remarks.add("Topics with different prefixes use separate bridges. The order holds only within a bridge.");
         }
+        rules.stream()
+                .filter(rule -> rules.stream().anyMatch(rule::competesWith))
+                .map(
+                        rule -> rule.directive()
+                                .describe(
+                                        "WARNING: overlaps a line with other prefixes; mosquitto applies only the first prefixes that match, but here each bridge forwards a copy; set exclude_topic on one"))
+                .distinct()
+                .forEach(remarks::add);
         if (!exactId && connection.last("remote_clientid").isEmpty()) {
             remarks.add(
                     "The client IDs differ from mosquitto's. Check the remote's ACL, and end the old session there.");

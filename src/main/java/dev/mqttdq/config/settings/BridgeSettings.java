@@ -29,7 +29,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param protoVer MQTT version for publishing: 3.1, 3.1.1 or 5.0. Only MQTT 5 can report a rejected message; with older
  *     versions, a message denied by an ACL can be lost and still count as published.
  * @param protoFallback Whether {@code proto_ver = v5} falls back to MQTT 3.1.1 if the remote does not support MQTT 5.
- *     Never with {@code site} or {@code max_hops}.
+ *     Never with {@code max_hops}, and with {@code site} only if the remote has {@code require_site_tags = false}.
  * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the
  *     default.
  * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
@@ -72,7 +72,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param maxHops Drops messages that were already forwarded this many times, counted in the user property
  *     {@code mqtt-dq-hops}. Stops loops between MQTT 5 brokers. 0 disables counting.
  * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user
- *     property {@code mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end.
+ *     property {@code mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end; see
+ *     {@code require_site_tags}.
  * @param arrivalProperty Whether forwarded messages carry their original arrival time in the user property
  *     {@code mqtt-dq-arrived-at}. Requires {@code proto_ver = v5} or {@code batch.topic}.
  * @param unbatch Whether the messages that match {@code filter_topic} are batches to unpack. Each message gets the
@@ -179,7 +180,12 @@ public record BridgeSettings(
 
     /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
     public boolean allowsVersionFallback() {
-        return protoFallback && protoVer == ProtocolVersion.V5 && site == null && maxHops == 0;
+        return protoFallback && protoVer == ProtocolVersion.V5 && !needsSiteTagAt(remote) && maxHops == 0;
+    }
+
+    /** Whether the connection to this end of the bridge must carry the site tag, and so use MQTT 5. */
+    public boolean needsSiteTagAt(BrokerSettings end) {
+        return site != null && end.link().requireSiteTags();
     }
 
     public boolean hasAutoWindow() {

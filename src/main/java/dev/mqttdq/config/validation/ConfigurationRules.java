@@ -160,8 +160,8 @@ public final class ConfigurationRules {
         if (source.key().equals(bridge.remote().key())) {
             findings.refuse(path + ".remote", source.name(), "must differ from source");
         }
-        boolean isV5 = source.protoVer() == ProtocolVersion.V5 && bridge.protoVer() == ProtocolVersion.V5;
-        if (bridge.site() != null && !isV5) {
+        if ((bridge.needsSiteTagAt(source) && source.protoVer() != ProtocolVersion.V5)
+                || (bridge.needsSiteTagAt(bridge.remote()) && bridge.protoVer() != ProtocolVersion.V5)) {
             findings.refuse(
                     path + ".site",
                     bridge.site(),

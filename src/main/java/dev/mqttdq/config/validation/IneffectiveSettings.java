@@ -88,7 +88,8 @@ final class IneffectiveSettings {
                     "proto_ver = v5"),
             new Rule<>(
                     "proto_fallback",
-                    bridge -> !bridge.protoFallback() || (bridge.site() == null && bridge.maxHops() == 0),
+                    bridge -> !bridge.protoFallback()
+                            || (!bridge.needsSiteTagAt(bridge.remote()) && bridge.maxHops() == 0),
                     "removing site and max_hops, which need MQTT 5"),
             new Rule<>(
                     "strip_prefix", bridge -> bridge.remoteTopic().value().contains("${"), "${topic} in remote_topic"),
@@ -233,7 +234,10 @@ final class IneffectiveSettings {
                         == broker.profileLimits().limitsOf(broker.profile()).qos();
         return List.of(
                 new Rule<>("subscribe_qos", any -> subscribes || qosOfProfile, asSource),
-                new Rule<>("retain_handling|receive_maximum|max_packet_size|watch_drops", any -> subscribes, asSource),
+                new Rule<>(
+                        "retain_handling|receive_maximum|max_packet_size|watch_drops|unsubscribe_delay",
+                        any -> subscribes,
+                        asSource),
                 new Rule<>(
                         "retain_handling",
                         any -> broker.isLocal()

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -36,7 +37,8 @@ final class LoopFinder {
     private LoopFinder(Collection<BridgeSettings> all, Predicate<BrokerSettings> isListener) {
         this.isListener = isListener;
         bridges = all.stream()
-                .filter(bridge -> bridge.enable() && bridge.maxHops() == 0 && bridge.site() == null)
+                .filter(bridge -> bridge.enable() && bridge.maxHops() == 0)
+                .filter(bridge -> !bridge.needsSiteTagAt(bridge.source()) || !bridge.needsSiteTagAt(bridge.remote()))
                 .toList();
         longest = 2
                 + bridges.stream()
@@ -67,11 +69,19 @@ final class LoopFinder {
                     .filter(next -> next.source().isListener()
                             ? isListener.test(bridge.remote())
                             : areOne(bridge.remote(), next.source()))
+                    .filter(next -> !skipsOutputOf(bridge, next))
                     .forEach(next -> next.filterTopic().all().stream()
                             .flatMap(filter -> published.matching(filter.delivered()).stream())
                             .forEach(taken -> follow(next, taken)));
             way.remove(way.size() - 1);
         }
+    }
+
+    /** If a tag may be lost elsewhere, it breaks a loop only between two neighbours. */
+    private static boolean skipsOutputOf(BridgeSettings bridge, BridgeSettings next) {
+        return bridge.needsSiteTagAt(bridge.remote())
+                && next.needsSiteTagAt(next.source())
+                && Objects.equals(bridge.site(), next.site());
     }
 
     static boolean areOne(BrokerSettings broker, BrokerSettings other) {

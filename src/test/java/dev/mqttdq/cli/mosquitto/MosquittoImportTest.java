@@ -55,6 +55,8 @@ class MosquittoImportTest {
                 "topic b/# in 1",
                 "topic c/# both 1",
                 "topic # out 2 d/ e/",
+                "topic # in 1 a/ f/",
+                "topic # in 1 g/ e/",
                 "bridge_protocol_version mqttv50",
                 "bridge_protocol_version mqttv311",
                 "bridge_receive_maximum 5",
@@ -356,5 +358,28 @@ class MosquittoImportTest {
     @ValueSource(strings = {"topic read $SYS/#", "user pump;topic devices/pump/#", "pattern write devices/%u/#"})
     void recognizesAnAclFile(String lines) {
         assertThatThrownBy(() -> convert(lines)).hasMessageContainingAll("an ACL file", "listener.rules");
+    }
+
+    @Test
+    void warnsOfLinesThatGiveOneTopicDifferentPrefixes() throws IOException {
+        assertThat(convert(BRIDGE + "topic a/# out 1 x/ y/;topic a/b out 1 x/ z/"))
+                .contains("each bridge forwards a copy");
+        assertThat(convert(BRIDGE + "topic a/# out 1 x/ y/;topic a/b out 1 x/ y/"))
+                .doesNotContain("WARNING");
+    }
+
+    @Test
+    void withoutTagsAtTheRemoteOnlyASiteOnBothBridgesBreaksALoop() throws IOException {
+        String both = convert(BRIDGE + "topic a/# both 2") + "remotes.hq.require_site_tags = false\n";
+        Path file = directory.resolve("out.conf");
+
+        assertThat(ConfigurationLoader.ofFile(Files.writeString(file, both), name -> null)
+                        .bridges())
+                .hasSize(2);
+        for (String change : List.of("bridges.hq-in.site = other", "local.require_site_tags = false")) {
+            Files.writeString(file, both + change);
+            assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, name -> null))
+                    .hasMessageContaining("must not create a loop");
+        }
     }
 }
