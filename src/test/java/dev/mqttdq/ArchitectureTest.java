@@ -92,7 +92,7 @@ class ArchitectureTest {
             Map.entry("egress.send", List.of("RemotePublisher")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),
-            Map.entry("queues.dispatch", List.of("QueueSubscriptions", "QueueTopic")),
+            Map.entry("queues.dispatch", List.of("CloseCause", "QueueSubscriptions", "QueueTopic")),
             Map.entry("cluster.owners", List.of("BridgeOwners")),
             Map.entry("cluster.kubernetes", List.of("Membership")),
             Map.entry("cli.support", List.of()));

@@ -3,11 +3,13 @@ package dev.mqttdq.listener;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.consume.AckTimer;
+import dev.mqttdq.listener.consume.DelayedClose;
 import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;
 import dev.mqttdq.listener.transport.WriteTimeout;
 import dev.mqttdq.mqtt.connection.Packets;
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.response.ListenerView;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -23,7 +25,6 @@ import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
-import io.netty.handler.codec.mqtt.MqttReasonCodes.PubAck;
 import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
 import io.netty.handler.codec.mqtt.MqttTopicSubscription;
 import io.netty.handler.codec.mqtt.MqttUnsubscribeMessage;
@@ -108,7 +109,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         checkAccess();
         if (!over) {
             subscriptions.restore();
-            session.subscribed(subscriptions.kept());
+
             if (wantsSession && session.subscriptions().isEmpty() && !name.isInstance()) {
                 context.missingSubscriptions().watch(session);
             }
@@ -187,9 +188,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     /** Handles DISCONNECT, which discards the will only if the reason code is 0 (MQTT 5.0 section 3.14.4). */
     private void disconnected(MqttMessage message) {
-        boolean withWill = false;
+        int reasonCode = 0;
         if (message.variableHeader() instanceof MqttReasonCodeAndPropertiesVariableHeader header) {
-            withWill = header.reasonCode() != Disconnect.NORMAL_DISCONNECT.byteValue();
+            reasonCode = Byte.toUnsignedInt(header.reasonCode());
             if (header.properties().getProperty(MqttProperties.SESSION_EXPIRY_INTERVAL)
                     instanceof MqttProperties.IntegerProperty expiry) {
                 if (sessionExpiry.isZero() && expiry.value() != 0) {
@@ -200,15 +201,14 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
                 sessionExpiry = Duration.ofSeconds(Math.min(maxSeconds, Integer.toUnsignedLong(expiry.value())));
             }
         }
-        end(withWill);
+        end(reasonCode != 0, CloseCause.ofDisconnect(reasonCode, name.isInstance()));
         channel.close();
     }
 
     private void acknowledged(MqttPubReplyMessageVariableHeader header) {
-        byte code = header.reasonCode();
+
         consumed.count(context.loop().nanoTime());
-        boolean accepted = code == PubAck.SUCCESS.byteValue() || code == PubAck.NO_MATCHING_SUBSCRIBERS.byteValue();
-        window.acknowledged(header.messageId(), accepted);
+        window.acknowledged(header.messageId(), Byte.toUnsignedInt(header.reasonCode()));
     }
 
     private void subscribe(MqttSubscribeMessage message) {
@@ -244,8 +244,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
             respond(subscriptions.suback(packetId, requests));
         }
         if (!over) {
-            session.subscribed(subscriptions.kept());
-            subscriptions.attachNew();
+
+            subscriptions.updateConsumers();
         }
     }
 
@@ -255,7 +255,6 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
             violated(Disconnect.PROTOCOL_ERROR, "UNSUBSCRIBE without topics");
         } else {
             respond(subscriptions.unsubscribe(message.variableHeader().messageId(), topics));
-            session.subscribed(subscriptions.kept());
         }
     }
 
@@ -287,11 +286,17 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     }
 
     /** Closes the connection if the client is no longer authorized after a change of users or rules. */
-    void checkAccess() {
+    private void checkAccess() {
         Access access = context.access().get();
-        if (!over && !(access.stillAdmits(name, hash) && subscriptions.authorize(access))) {
+        if (!over && !(access.stillAdmits(name, hash) && subscriptions.authorize())) {
             disconnect(Disconnect.NOT_AUTHORIZED);
         }
+    }
+
+    /** Applies a change of the users, the rules or the queues. */
+    void refresh(List<MessageQueueSettings> groupedQueues) {
+        checkAccess();
+        subscriptions.resolveAgain(groupedQueues);
     }
 
     /** Closes the connection if the client's certificate is revoked. */
@@ -325,7 +330,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     @Override
     public void timedOut(MessageQueueSettings queue) {
         context.clients().acknowledgementTimedOut(name.toString(), queue.name());
-        disconnect(Disconnect.IMPLEMENTATION_SPECIFIC_ERROR);
+        disconnect(Disconnect.IMPLEMENTATION_SPECIFIC_ERROR, CloseCause.TIMEOUT);
     }
 
     void violated(Disconnect reason, String what) {
@@ -333,11 +338,25 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         disconnect(reason);
     }
 
+    /** Runs the close for a refused publish: at once, or for a device when it has acknowledged its commands. */
+    void afterCommands(Runnable close) {
+        if (subscriptions.isDevice()) {
+            DelayedClose.start(context.loop(), window::stopSending, () -> !over && window.hasInflight(), close);
+        } else {
+            close.run();
+        }
+    }
+
     void disconnect(Disconnect reason) {
+        // A device that has restarted takes its own session or group over.
+        disconnect(reason, reason == Disconnect.SESSION_TAKEN_OVER ? CloseCause.LOST : CloseCause.NORMAL);
+    }
+
+    private void disconnect(Disconnect reason, CloseCause cause) {
         if (over) {
             return;
         }
-        end(true);
+        end(true, cause);
         log.debug("Listener: disconnected {}: {}", name, reason);
         if (mqtt5) {
             context.end(
@@ -354,7 +373,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     /**
      * @param withWill whether to publish the will, because there was no normal DISCONNECT
      */
-    private void end(boolean withWill) {
+    private void end(boolean withWill, CloseCause cause) {
         if (!over) {
             over = true;
             if (!withWill) {
@@ -365,8 +384,13 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
             if (name.username() != null) {
                 context.logins().disconnected(name.username());
             }
-            subscriptions.endAll();
+            subscriptions.endAll(cause);
         }
+    }
+
+    /** A relay reports what happens to its device. The loss of its own connection says nothing about that. */
+    private CloseCause lost() {
+        return name.isInstance() ? CloseCause.NORMAL : CloseCause.LOST;
     }
 
     @Override
@@ -382,24 +406,25 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
             if (silence.state() == IdleState.READER_IDLE) {
                 if (!over && !publishes.explainsSilence()) {
                     context.clients().keepAliveExpired(name.toString());
-                    disconnect(Disconnect.KEEP_ALIVE_TIMEOUT);
+                    disconnect(Disconnect.KEEP_ALIVE_TIMEOUT, lost());
                 }
             } else if (writeTimeout.hasExpired(silence)) {
                 // It would hold messages that other consumers could process.
-                violated(Disconnect.QUOTA_EXCEEDED, "write timeout: the client stopped reading");
+                context.reports().violation(name, "write timeout: the client stopped reading");
+                disconnect(Disconnect.QUOTA_EXCEEDED, lost());
             }
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        end(true);
+        end(true, lost());
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         context.reports().failed(name, cause);
-        end(true);
+        end(true, lost());
         ctx.close();
     }
 }

@@ -81,6 +81,9 @@ final class ClientPublishes implements PacketFramer.Gate {
      */
     private @Nullable Disconnect closing;
 
+    /** Whether a drain or a shutdown has refused a message, which later ones must not overtake. */
+    private boolean refusesAll;
+
     private boolean closed;
 
     ClientPublishes(
@@ -205,12 +208,15 @@ final class ClientPublishes implements PacketFramer.Gate {
         stopWatchingTransfer();
         String topic = publish.topic();
         boolean needsAck = publish.qos() != Qos.AT_MOST_ONCE;
-        if (!session.mayPublish(topic, memory.route())) {
+        if (refusesAll || !session.mayPublish(topic, memory.route())) {
             memory.release();
             if (!needsAck) {
                 session.notStored(topic, PublishRefusal.UNAVAILABLE, true);
             }
-            closeAfterAcknowledging(Disconnect.SERVER_SHUTTING_DOWN);
+            if (!refusesAll) {
+                refusesAll = true;
+                client.afterCommands(() -> closeAfterAcknowledging(Disconnect.SERVER_SHUTTING_DOWN));
+            }
             return;
         }
         boolean ignored = !mqtt5 && topic.startsWith(BRIDGE_STATE) && !session.isAllowed(topic);
@@ -301,7 +307,8 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
         client.respondAtOnce(packets, 1 + packets.readableBytes() / BYTES_PER_RESPONSE);
         if (closed) {
-            client.violated(Disconnect.UNSPECIFIED_ERROR, "MQTT 3 has no other way to refuse a message");
+            client.afterCommands(
+                    () -> client.violated(Disconnect.UNSPECIFIED_ERROR, "MQTT 3 has no other way to refuse a message"));
         }
     }
 

@@ -1,12 +1,15 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.listener.QueueSubscription.Filter;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.consume.Rejection;
 import dev.mqttdq.listener.consume.Resolution;
+import dev.mqttdq.listener.consume.Resolution.Resolved;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttFixedHeader;
@@ -30,10 +33,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The subscriptions of one client, by the topic of the SUBSCRIBE. Confined to the event loop of its connection. */
+/**
+ * The subscriptions of one client, and the consumers that serve them. A plain filter can read several queues, and all
+ * plain filters within one group share a consumer. Confined to the event loop of its connection.
+ */
 final class ClientSubscriptions {
 
     /**
@@ -48,7 +55,11 @@ final class ClientSubscriptions {
     private final long maxReasonBytes;
     private final DeliveryWindow window;
     private final ListenerContext context;
-    private final Map<String, QueueSubscription> subscriptions = new LinkedHashMap<>(2);
+
+    /** By the topic of the SUBSCRIBE. */
+    private final Map<String, Subscribed> subscriptions = new LinkedHashMap<>(2);
+
+    private List<QueueSubscription> consumers = List.of();
     private CompletableFuture<?> decided = CompletableFuture.completedFuture(null);
 
     ClientSubscriptions(Session session, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
@@ -60,12 +71,20 @@ final class ClientSubscriptions {
         maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
+    /** @param resolution a rejection while a plain filter has no queue, which may yet come back */
+    private record Subscribed(Options options, Resolution resolution) {
+
+        List<Resolved> queues() {
+            return resolution instanceof Resolution.Granted granted ? granted.queues() : List.of();
+        }
+    }
+
     /** One topic of a SUBSCRIBE. Its outcome is null if it is granted. */
     record Request(String topic, CompletableFuture<@Nullable Rejection> outcome) {}
 
     /**
      * Adds the allowed subscriptions, and auto-creates their queues. Once all are {@link #decided}, send the
-     * {@link #suback} and call {@link #attachNew}. The requested QoS and Retain Handling are ignored.
+     * {@link #suback} and call {@link #updateConsumers}. The requested QoS and Retain Handling are ignored.
      *
      * @param identifier the Subscription Identifier; 0 if there is none
      */
@@ -102,7 +121,7 @@ final class ClientSubscriptions {
             Rejection rejection = request.outcome().join();
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
-                Optional.ofNullable(subscriptions.remove(topic)).ifPresent(QueueSubscription::end);
+                subscriptions.remove(topic);
                 context.reports().refusedSubscription(client, topic, rejection.reason());
                 if (!isLockedOut(topic)) {
                     context.clients()
@@ -131,35 +150,42 @@ final class ClientSubscriptions {
     }
 
     private @Nullable Rejection subscribe(String asked, Options options) {
-        Access access = context.access().get();
-        Resolution resolution =
-                Resolution.of(asked, context.subscriptions()::groupedQueues, topic -> access.scopes(client, topic));
-        if (!(resolution instanceof Resolution.Resolved resolved)) {
-            return (Rejection) resolution;
+        Resolution resolution = resolve(asked, context.subscriptions()::groupedQueues);
+        if (resolution instanceof Rejection rejection) {
+            return rejection;
         }
-        Set<QueueTopic.Scope> scopes = resolved.scopes(access.scopes(client, resolved.topic()));
-        if (isDenied(resolved.topic(), scopes)) {
+        Subscribed added = new Subscribed(options, resolution);
+        if (added.queues().stream().anyMatch(queue -> isDenied(queue.topic(), scopesOf(queue)))) {
             return Rejection.NOT_ALLOWED;
         }
-        QueueSubscription known = subscriptions.get(asked);
-        if (known != null && known.resolved().equals(resolved)) {
-            // The subscription stays attached to its queue (3.8.4).
-            known.change(options);
-        } else if (known != null) {
-            // A plain filter has come to mean another queue.
-            known.unsubscribe();
-            subscriptions.put(asked, new QueueSubscription(window, resolved, options, scopes));
-        } else if (subscriptions.size() < context.limits().subscriptions()) {
-            subscriptions.put(asked, new QueueSubscription(window, resolved, options, scopes));
-        } else {
+        // A peer limits its own clients.
+        if (subscriptions.size() >= context.limits().subscriptions()
+                && !subscriptions.containsKey(asked)
+                && !client.isInstance()) {
             return Rejection.TOO_MANY;
         }
+        subscriptions.put(asked, added);
         return null;
+    }
+
+    private Resolution resolve(String asked, Supplier<List<MessageQueueSettings>> queues) {
+        if (client.isInstance() && Resolution.isPlain(asked)) {
+            // A relay names its queue. Its plain filters are those of its device.
+            return new Resolution.Granted(List.of());
+        }
+        return Resolution.of(asked, queues, topic -> context.access().get().scopes(client, topic));
+    }
+
+    private Set<QueueTopic.Scope> scopesOf(Resolved queue) {
+        return queue.scopes(context.access().get().scopes(client, queue.topic()));
     }
 
     /** Checks the filter against an existing queue, or auto-creates a missing one. */
     private CompletableFuture<@Nullable Rejection> resolveQueue(String asked) {
-        QueueTopic topic = Objects.requireNonNull(subscriptions.get(asked)).topic();
+        QueueTopic topic = QueueTopic.parse(asked).orElse(null);
+        if (topic == null) {
+            return CompletableFuture.completedFuture(null);
+        }
         MessageQueueSettings queue =
                 context.subscriptions().settingsOf(topic.name()).orElse(null);
         // A peer has granted the subscription already, and would only retry.
@@ -193,9 +219,53 @@ final class ClientSubscriptions {
                         (created, failure) -> failure == null ? null : Rejection.notCreated(failure));
     }
 
-    /** Attaches the new subscriptions; their first messages may arrive immediately. */
-    void attachNew() {
-        subscriptions.values().forEach(subscription -> subscription.attach(context.subscriptions()));
+    /** Applies the changes of the subscriptions. The first messages may arrive immediately. */
+    void updateConsumers() {
+        Map<Resolved, QueueSubscription> unused = new LinkedHashMap<>();
+        consumers.forEach(consumer -> unused.put(consumer.resolved(), consumer));
+        Map<Resolved, QueueSubscription> wanted = new LinkedHashMap<>();
+        for (Subscribed subscribed : subscriptions.values()) {
+            for (Resolved queue : subscribed.queues()) {
+                if (!wanted.containsKey(queue)) {
+                    // A known consumer stays attached to its queue (3.8.4).
+                    QueueSubscription consumer = Objects.requireNonNullElseGet(
+                            unused.remove(queue),
+                            () -> new QueueSubscription(window, queue, subscribed.options, scopesOf(queue)));
+                    configure(consumer, subscribed.options);
+                    wanted.put(queue, consumer);
+                }
+            }
+        }
+        consumers = List.copyOf(wanted.values());
+        unused.values().forEach(QueueSubscription::unsubscribe);
+        consumers.forEach(consumer -> consumer.attach(context.subscriptions()));
+        session.subscribed(kept());
+        subscriptions.forEach((topic, subscribed) -> {
+            if (subscribed.resolution instanceof Rejection rejection && !isLockedOut(topic)) {
+                context.clients()
+                        .unservedSubscription(client.toString(), topic, rejection.reason(), rejection.advice());
+            }
+        });
+    }
+
+    /** Restricts a group's consumer to the plain filters, unless one of them covers the group. */
+    private void configure(QueueSubscription consumer, Options options) {
+        TopicFilter whole = consumer.topic().filter();
+        List<Filter> filters = new ArrayList<>();
+        if (whole != null && (consumer.resolved().plain() || client.isInstance())) {
+            FilterLevels group = new FilterLevels(whole.value());
+            for (Map.Entry<String, Subscribed> entry : subscriptions.entrySet()) {
+                FilterLevels filter = new FilterLevels(entry.getKey());
+                if (filter.covers(group)) {
+                    consumer.change(entry.getValue().options, List.of());
+                    return;
+                }
+                if (filter.overlaps(group)) {
+                    filters.add(new Filter(new TopicFilter(entry.getKey()), entry.getValue().options));
+                }
+            }
+        }
+        consumer.change(options, List.copyOf(filters));
     }
 
     private List<String> queuesMeantBy(String asked) {
@@ -206,7 +276,7 @@ final class ClientSubscriptions {
         return context.subscriptions().groupedQueues().stream()
                 .filter(MessageQueueSettings::servesDevices)
                 .flatMap(queue -> QueueTopic.ofPlain(queue.name(), asked)
-                        .filter(topic -> topic.targetIn(queue).isPresent()
+                        .filter(topic -> topic.wholeGroupIn(queue).isPresent()
                                 || new FilterLevels(queue.topicFilter().value()).covers(new FilterLevels(asked)))
                         .stream())
                 .map(QueueTopic::name)
@@ -217,7 +287,10 @@ final class ClientSubscriptions {
         Stream<QueueTopic> topics = QueueTopic.parse(asked)
                 .map(Stream::of)
                 .orElseGet(() -> context.subscriptions().groupedQueues().stream()
-                        .filter(queue -> queue.servesDevices() && queue.groupSelectedBy(asked) != null)
+                        .filter(queue -> queue.servesDevices()
+                                && QueueTopic.ofPlain(queue.name(), asked)
+                                        .flatMap(topic -> topic.wholeGroupIn(queue))
+                                        .isPresent())
                         .flatMap(queue -> QueueTopic.parse("$queue/" + queue.name() + "/" + asked).stream()));
         return topics.anyMatch(topic -> context.access().get().locksOut(client, false, topic.aclTopic()));
     }
@@ -228,14 +301,19 @@ final class ClientSubscriptions {
         return filter != null && context.access().get().allows(client, filter.value());
     }
 
-    /** Restores the subscriptions of a session that the rules still allow. */
+    /** Restores the subscriptions of a session. Its client will not subscribe again, so a plain filter always stays. */
     void restore() {
-        session.subscriptions().forEach(this::subscribe);
-        attachNew();
+        session.subscriptions().forEach((topic, options) -> {
+            Rejection rejection = subscribe(topic, options);
+            if (rejection != null && Resolution.isPlain(topic)) {
+                subscriptions.put(topic, new Subscribed(options, rejection));
+            }
+        });
+        updateConsumers();
     }
 
     /** All subscriptions, for {@link #restore}. */
-    Map<String, Options> kept() {
+    private Map<String, Options> kept() {
         Map<String, Options> all = new LinkedHashMap<>(2);
         subscriptions.forEach((topic, subscription) -> all.put(topic, subscription.options()));
         // A device usually has one, for which the copy is far smaller. Several need their order.
@@ -243,15 +321,32 @@ final class ClientSubscriptions {
     }
 
     /** Applies changed rules. Returns false if they deny a subscription. */
-    boolean authorize(Access access) {
-        for (QueueSubscription subscription : subscriptions.values()) {
-            Set<QueueTopic.Scope> scopes = subscription.resolved().scopes(access.scopes(client, subscription.topic()));
+    boolean authorize() {
+        for (QueueSubscription subscription : consumers) {
+            Set<QueueTopic.Scope> scopes = scopesOf(subscription.resolved());
             // A change of the queue alone only silences a subscription.
             if (subscription.allow(scopes) && isDenied(subscription.topic(), scopes)) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** Resolves the plain filters again, after a change of the queues or the rules. */
+    void resolveAgain(List<MessageQueueSettings> queues) {
+        boolean changed = false;
+        for (Map.Entry<String, Subscribed> entry : subscriptions.entrySet()) {
+            Subscribed known = entry.getValue();
+            Resolution now =
+                    Resolution.isPlain(entry.getKey()) ? resolve(entry.getKey(), () -> queues) : known.resolution;
+            if (!now.equals(known.resolution)) {
+                entry.setValue(new Subscribed(known.options, now));
+                changed = true;
+            }
+        }
+        if (changed) {
+            updateConsumers();
+        }
     }
 
     /** If this instance does not know the queue, its dispatcher still enforces the scopes. */
@@ -277,32 +372,30 @@ final class ClientSubscriptions {
         MqttMessageBuilders.UnsubAckBuilder unsuback =
                 MqttMessageBuilders.unsubAck().packetId(packetId);
         for (String topic : topics) {
-            QueueSubscription subscription = subscriptions.remove(topic);
-            if (subscription != null) {
-                subscription.unsubscribe();
-            }
-            UnsubAck code = subscription == null ? UnsubAck.NO_SUBSCRIPTION_EXISTED : UnsubAck.SUCCESS;
+            UnsubAck code = subscriptions.remove(topic) == null ? UnsubAck.NO_SUBSCRIPTION_EXISTED : UnsubAck.SUCCESS;
             unsuback.addReasonCode(code.byteValue());
         }
+        updateConsumers();
         return unsuback.build();
     }
 
     /** A device handles its commands in order, so the close counts as a failure only of the oldest one. */
-    void endAll() {
-        QueueSubscription failed = window.awaitingAcknowledgements().stream()
-                .filter(this::readsAsDevice)
-                .findFirst()
-                .orElse(null);
-        if (failed != null) {
-            subscriptions.values().stream()
-                    .filter(other -> !other.equals(failed) && readsAsDevice(other))
-                    .forEach(QueueSubscription::unsubscribe);
-        }
-        window.awaitingAcknowledgements().stream()
-                .filter(subscription -> !subscriptions.containsValue(subscription))
-                .forEach(QueueSubscription::end);
-        subscriptions.values().forEach(QueueSubscription::end);
+    void endAll(CloseCause cause) {
+        List<QueueSubscription> busy = window.awaitingAcknowledgements();
+        Optional<QueueSubscription> oldest =
+                busy.stream().filter(this::readsAsDevice).findFirst();
+        // There is no oldest one if this instance does not know the queue of a relayed command.
+        Stream.concat(busy.stream(), consumers.stream())
+                .distinct()
+                .forEach(
+                        consumer -> consumer.end(oldest.orElse(consumer).equals(consumer) ? cause : CloseCause.NORMAL));
+        consumers = List.of();
         subscriptions.clear();
+    }
+
+    /** Whether the client reads a queue with {@code consumers = devices}. */
+    boolean isDevice() {
+        return consumers.stream().anyMatch(this::readsAsDevice);
     }
 
     private boolean readsAsDevice(QueueSubscription subscription) {

@@ -17,7 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +59,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             long number,
             QueueSubscription subscription,
             @Nullable String messageId,
-            Consumer<Boolean> onResponse) {}
+            IntConsumer onResponse) {}
 
     /** The messages in flight by packet ID; guarded by this. */
     private final Map<Integer, InFlight> inflight = new LinkedHashMap<>(2);
@@ -127,8 +127,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Sends a message, or returns why it cannot. Runs on the loop of the subscription's queue. */
-    OfferResult send(QueueSubscription subscription, Delivery delivery, Runnable onCapacity) {
-        Options options = subscription.options();
+    OfferResult send(QueueSubscription subscription, Options options, Delivery delivery, Runnable onCapacity) {
         OutboundPublish publish = QueueSubscription.publish(delivery, subscription.topic(), options);
         if (QueueSubscription.size(publish, options) > maximumPacketSize) {
             reports.tooLarge(client, delivery.message().topic());
@@ -201,7 +200,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Handles a PUBACK; an unknown packet identifier is ignored. */
-    void acknowledged(int packetId, boolean consumed) {
+    void acknowledged(int packetId, int reasonCode) {
         InFlight message;
         synchronized (this) {
             message = inflight.remove(packetId);
@@ -213,7 +212,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
             }
         }
         if (message != null) {
-            message.onResponse.accept(consumed);
+            message.onResponse.accept(reasonCode);
             wake();
         }
     }
@@ -281,6 +280,11 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     /** Removes an ended subscription from the wait list. */
     synchronized void forget(QueueSubscription subscription) {
         waiting.remove(subscription);
+    }
+
+    /** Sends nothing more, but still passes acknowledgements on. */
+    synchronized void stopSending() {
+        closed = true;
     }
 
     /** Sends nothing more. Returns the packet IDs of the unacknowledged messages, by message ID. */

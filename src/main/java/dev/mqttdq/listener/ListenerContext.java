@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
 import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
@@ -16,6 +17,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -97,6 +99,14 @@ record ListenerContext(
                 loop,
                 InstantSource.system(),
                 limits);
+    }
+
+    /** Applies a change of the users, the rules or the queues to all connections. Any thread may call. */
+    void refreshClients() {
+        loop.execute(() -> {
+            List<MessageQueueSettings> queues = subscriptions.groupedQueues();
+            sessions.forEachConnection(client -> client.refresh(queues));
+        });
     }
 
     int maxPacketBytes() {

@@ -360,7 +360,7 @@ public final class QueueListener
         running.schedule(PasswordFileUsers.POLL_INTERVAL, () -> pollPasswordFile(running));
         PasswordFileUsers users = access.fileUsers();
         if (users != null && users.poll()) {
-            checkAccess();
+            context.refreshClients();
         }
     }
 
@@ -378,10 +378,6 @@ public final class QueueListener
         refresh();
     }
 
-    private void checkAccess() {
-        io.execute(() -> context.sessions().forEachConnection(ClientHandler::checkAccess));
-    }
-
     private boolean listens(Listener wanted) {
         return wanted.enabled() == Switch.ON || (wanted.enabled() == Switch.AUTO && needed.getAsBoolean());
     }
@@ -395,7 +391,7 @@ public final class QueueListener
         }
         Listener wanted = settings.get();
         openPasswordFile(wanted);
-        checkAccess();
+        context.refreshClients();
         boolean listen = listens(wanted);
         List<Problem> problems = listen ? open(wanted) : ports.apply(List.of(), wanted.ssl());
         if (problems.isEmpty()) {

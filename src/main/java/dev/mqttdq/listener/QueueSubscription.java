@@ -4,9 +4,11 @@ import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
 import dev.mqttdq.mqtt.connection.Packets;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -14,6 +16,7 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.RelayOptions;
+import dev.mqttdq.queues.placement.Relays;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
@@ -26,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription of a client. Messages are offered on the queue's loop; everything else happens on the event loop of
- * the client's connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
+ * A client's consumer at one queue. Messages are offered on the queue's loop; everything else happens on the event loop
+ * of the client's connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
  */
 final class QueueSubscription implements Subscriber {
 
@@ -46,6 +49,10 @@ final class QueueSubscription implements Subscriber {
     private final DeliveryWindow window;
     private final Resolution.Resolved resolved;
     private volatile Options options;
+
+    /** Empty if it accepts all that its topic selects. */
+    private volatile List<Filter> filters = List.of();
+
     private volatile boolean ended;
     private volatile Set<QueueTopic.Scope> allowed;
     private QueueSubscriptions.@Nullable Attachment attachment;
@@ -67,13 +74,34 @@ final class QueueSubscription implements Subscriber {
      */
     record Options(int identifier, boolean retainAsPublished, boolean noLocal) {}
 
-    Options options() {
-        return options;
+    /** A plain filter that matches a part of the group. */
+    record Filter(TopicFilter topics, Options options) {}
+
+    /** Applies to subsequent messages. */
+    void change(Options changedOptions, List<Filter> changedFilters) {
+        options = changedOptions;
+        if (!changedFilters.equals(filters)) {
+            filters = changedFilters;
+            if (attachment != null) {
+                attachment.filtersChanged();
+            }
+        }
     }
 
-    /** Changes the options for subsequent messages. */
-    void change(Options changed) {
-        options = changed;
+    @Override
+    public List<String> filters() {
+        return filters.stream().map(filter -> filter.topics.value()).toList();
+    }
+
+    /** Null if no filter matches. */
+    private @Nullable Options optionsFor(String topic) {
+        List<Filter> current = filters;
+        for (Filter filter : current) {
+            if (filter.topics.matches(topic)) {
+                return filter.options;
+            }
+        }
+        return current.isEmpty() ? options : null;
     }
 
     Resolution.Resolved resolved() {
@@ -115,6 +143,12 @@ final class QueueSubscription implements Subscriber {
     }
 
     @Override
+    public @Nullable String username() {
+        String own = window.client().username();
+        return own != null && window.client().isInstance() ? Relays.userOf(own) : own;
+    }
+
+    @Override
     public String connectionId() {
         return window.connectionId();
     }
@@ -135,6 +169,10 @@ final class QueueSubscription implements Subscriber {
         if (ended) {
             return OfferResult.NO_ROOM;
         }
+        Options matching = optionsFor(delivery.message().topic());
+        if (matching == null) {
+            return OfferResult.NOT_SUBSCRIBED;
+        }
         if (noLocal()
                 && delivery.message()
                         .properties()
@@ -142,7 +180,7 @@ final class QueueSubscription implements Subscriber {
                         .contains(new UserProperty(BridgeMessage.PUBLISHER, clientId()))) {
             return OfferResult.OWN_MESSAGE;
         }
-        return window.send(this, delivery, onCapacity);
+        return window.send(this, matching, delivery, onCapacity);
     }
 
     @Override
@@ -172,8 +210,8 @@ final class QueueSubscription implements Subscriber {
         stop(QueueSubscriptions.Attachment::unsubscribe);
     }
 
-    void end() {
-        stop(QueueSubscriptions.Attachment::close);
+    void end(CloseCause cause) {
+        stop(attached -> attached.close(cause));
     }
 
     private void stop(Consumer<QueueSubscriptions.Attachment> event) {

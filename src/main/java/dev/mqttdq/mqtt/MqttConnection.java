@@ -27,6 +27,11 @@ public interface MqttConnection {
     /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */
     void disconnect();
 
+    /** Like {@link #disconnect()}, with an MQTT 5 reason code unless the connection is shared. */
+    default void disconnect(int reasonCode) {
+        disconnect();
+    }
+
     /** Closes immediately. */
     void abort();
 

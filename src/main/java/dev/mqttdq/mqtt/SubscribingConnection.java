@@ -28,8 +28,8 @@ public interface SubscribingConnection extends MqttConnection {
     /** Sends PUBACK (QoS 1) or PUBREC (QoS 2). Neither is ever sent automatically for a new message. */
     void acknowledge(int packetId, Qos qos);
 
-    /** Rejects a QoS 1 message with reason code 0x80; MQTT 5 only. */
-    void refuse(int packetId);
+    /** Sends a PUBACK with a reason code; MQTT 5 only. */
+    void respond(int packetId, int reasonCode);
 
     /** Runs a task on the I/O thread, so that its packets are flushed together. */
     void execute(Runnable task);

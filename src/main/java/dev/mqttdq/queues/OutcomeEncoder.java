@@ -71,6 +71,12 @@ final class OutcomeEncoder {
             if (delivered.clientId() != null) {
                 json.writeStringProperty("client_id", delivered.clientId());
             }
+            if (delivered.username() != null) {
+                json.writeStringProperty("user", delivered.username());
+            }
+            if (delivered.reasonCode() != null) {
+                json.writeNumberProperty("reason_code", delivered.reasonCode().intValue());
+            }
             writePayload(json, stored.message().payload());
             json.writeEndObject();
         }

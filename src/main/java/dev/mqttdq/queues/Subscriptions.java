@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.Consumer;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Attachment;
@@ -135,10 +136,16 @@ final class Subscriptions {
 
         /** Replaces the local queue that it receives from. */
         void attach(@Nullable MessageQueue next) {
-            notifyQueue(Dispatcher::detach);
+            detach(CloseCause.NORMAL);
             queue = next;
             consumer = next == null ? null : new Consumer(topic, subscriber);
             notifyQueue(Dispatcher::attach);
+        }
+
+        private void detach(CloseCause cause) {
+            notifyQueue((dispatcher, attached) -> dispatcher.detach(attached, cause));
+            queue = null;
+            consumer = null;
         }
 
         private void notifyQueue(BiConsumer<Dispatcher, Consumer> event) {
@@ -149,12 +156,13 @@ final class Subscriptions {
         }
 
         @Override
-        public void close() {
+        public void close(CloseCause cause) {
             synchronized (Subscriptions.this) {
                 ended = true;
                 remove(this);
-                attach(null);
-                relayFrom(List.of());
+                detach(cause);
+                relays.values().forEach(relay -> relay.end(cause));
+                relays.clear();
             }
         }
 
@@ -180,6 +188,14 @@ final class Subscriptions {
             }
         }
 
+        @Override
+        public void filtersChanged() {
+            synchronized (Subscriptions.this) {
+                notifyQueue(Dispatcher::filtersChanged);
+                relays.values().forEach(Relay::filtersChanged);
+            }
+        }
+
         void updateRelays() {
             relayFrom(subscriber.capacity() == null ? List.of() : instances.endpoints(topic.name()));
         }
@@ -188,7 +204,7 @@ final class Subscriptions {
         private void relayFrom(List<PeerListenerEndpoint> wanted) {
             relays.forEach((endpoint, relay) -> {
                 if (!wanted.contains(endpoint)) {
-                    relay.end();
+                    relay.end(CloseCause.NORMAL);
                 }
             });
             relays.keySet().retainAll(wanted);

@@ -178,7 +178,7 @@ class AckSequenceTest {
         }
 
         @Override
-        public void refuse(int packetId) {
+        public void respond(int packetId, int reasonCode) {
             throw new UnsupportedOperationException();
         }
 

@@ -260,9 +260,10 @@ class AccessTest {
             String form = List.of("", "$queue/q/", "$share/q/").get(random.nextInt(3));
             Access access = access(rules);
             if (!(Resolution.of(form + anyFilter.get(), () -> List.of(queue), topic -> access.scopes(WORKER, topic))
-                    instanceof Resolution.Resolved resolved)) {
+                    instanceof Resolution.Granted granted)) {
                 continue;
             }
+            Resolution.Resolved resolved = granted.queues().get(0);
             Set<QueueTopic.Scope> scopes = resolved.scopes(access.scopes(WORKER, resolved.topic()));
             if (resolved.plain()) {
                 assertThat(scopes).as("whatever the queue becomes").containsOnly(QueueTopic.Scope.ONE_GROUP);

@@ -78,6 +78,7 @@ class DeliveryWindowTest {
     private OfferResult send() {
         return window.send(
                 subscription,
+                new Options(0, false, false),
                 new Delivery(
                         1,
                         "id",
@@ -103,11 +104,11 @@ class DeliveryWindowTest {
         }
         assertThat(send()).isEqualTo(OfferResult.NO_ROOM);
 
-        window.acknowledged(7, true);
+        window.acknowledged(7, 0);
         assertThat(sentId()).isEqualTo(7);
 
-        window.acknowledged(3, true);
-        window.acknowledged(DeliveryWindow.LARGEST, true);
+        window.acknowledged(3, 0);
+        window.acknowledged(DeliveryWindow.LARGEST, 0);
         assertThat(sentId()).isEqualTo(DeliveryWindow.LARGEST);
         assertThat(sentId()).isEqualTo(3);
         assertThat(send()).isEqualTo(OfferResult.NO_ROOM);
@@ -116,9 +117,9 @@ class DeliveryWindowTest {
     @Test
     void ignoresAnAcknowledgementWithAnUnknownIdentifier() {
         int id = sentId();
-        window.acknowledged(4711, true);
-        window.acknowledged(id, true);
-        window.acknowledged(id, true);
+        window.acknowledged(4711, 0);
+        window.acknowledged(id, 0);
+        window.acknowledged(id, 0);
 
         assertThat(sentId()).isEqualTo(2);
     }

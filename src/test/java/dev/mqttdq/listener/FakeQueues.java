@@ -59,7 +59,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
             queue(topic.name()).members.add(member);
             queue(topic.name()).offer();
         });
-        return member::end;
+        return cause -> member.end();
     }
 
     private Queue queue(String name) {
@@ -180,7 +180,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
                     TopicForm.ORIGINAL,
                     held.message,
                     held.attempts + 1,
-                    consumed -> member.answered(offset, consumed));
+                    code -> member.answered(offset, Delivery.consumes(code)));
         }
 
         private void offer(long offset, Held held) {
@@ -198,7 +198,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
                         return;
                     }
                     case NO_ROOM -> member.ready = false;
-                    case TOO_LARGE, OWN_MESSAGE -> held.rejectedBy.add(member);
+                    case TOO_LARGE, OWN_MESSAGE, NOT_SUBSCRIBED -> held.rejectedBy.add(member);
                 }
                 held.holder = null;
             }

@@ -48,6 +48,7 @@ public final class ListenerAssembly {
                 queues.subscriptions(), () -> access, environment, loop, network.random(), publishBytes);
         context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
         routing.reportPort(true, null);
+        queues.operations().whenChanged(context::refreshClients);
     }
 
     /** The messages of a removed bridge are then refused, so that every acknowledgement stands for a write. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
@@ -23,7 +24,8 @@ final class QueueClient implements Subscriber, AutoCloseable {
     QueueClient(QueueSubscriptions subscriptions, String topic) {
         QueueTopic parsed = QueueTopic.parse(topic).orElseThrow();
         subscriptions.createIfMissing(parsed).join();
-        end = subscriptions.subscribe(parsed, this)::close;
+        QueueSubscriptions.Attachment attachment = subscriptions.subscribe(parsed, this);
+        end = () -> attachment.close(CloseCause.LOST);
     }
 
     /** From now on it answers nothing. */
@@ -41,7 +43,7 @@ final class QueueClient implements Subscriber, AutoCloseable {
     public OfferResult offer(Delivery delivery, Runnable onCapacity) {
         received.add(delivery);
         if (!silent) {
-            delivery.onResponse().accept(true);
+            delivery.onResponse().accept(0);
         }
         return OfferResult.SENT;
     }

@@ -267,11 +267,11 @@ class DeviceScenariosTest extends DeviceQueueScenario {
             $queue/q           | a queue with consumers = devices cannot be read as a whole
             $share/q/#         | a queue with consumers = devices cannot be read as a whole
             d/+/cmd/#          | a queue with consumers = devices cannot be read as a whole
-            d/0/cmd/reboot     | the filter must name one group
-            d/0/#              | matches the queues q and s
+            d/+/cmd/reboot     | the filter must name one group
+            $queue/q/d/0/cmd/+ | the filter must name one group
             other              | serves only message queues
             """)
-    void refusesWhatIsNotOneGroupOfOneQueue(String topic, String reason) {
+    void refusesWhatNamesNoGroup(String topic, String reason) {
         more = SETTINGS_QUEUE;
         start(DEVICES);
         publish(1, 1);

@@ -63,6 +63,7 @@ class DeviceSeedsTest extends DeviceQueueScenario {
         more = RESULTS;
         site.reload(queue(settings));
         devices.forEach(ModelFirmware::sleep);
+        devices.forEach(device -> device.leavesOn = any -> false);
         devices.forEach(ModelFirmware::wake);
         site.run(ofMinutes(4));
 
@@ -95,6 +96,12 @@ class DeviceSeedsTest extends DeviceQueueScenario {
     private ModelFirmware firmware(int number, String bad) {
         ModelFirmware device =
                 new ModelFirmware(site, "pump-" + number, pick("", "$queue/q/") + "d/" + number + "/cmd/#");
+        if (random.nextInt(3) == 0) {
+            device.topics = List.of("d/" + number + "/cmd/+", "d/" + number + pick("/cmd", "/+"));
+        }
+        // A normal DISCONNECT must cost no command, however often it happens.
+        int[] visits = {random.nextInt(15)};
+        device.leavesOn = any -> visits[0]-- > 0;
         device.randomClientId = random.nextBoolean();
         device.cleanSession = random.nextBoolean();
         device.keepAliveSeconds = 15 * random.nextInt(2);

@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
@@ -42,7 +43,7 @@ final class ModelConsumers {
         queues = next;
         connection++;
         unanswered.clear();
-        unsubscribes.forEach(QueueSubscriptions.Attachment::close);
+        unsubscribes.forEach(attachment -> attachment.close(CloseCause.LOST));
         unsubscribes.clear();
         for (int i = 0; next != null && i < count; i++) {
             unsubscribes.add(next.subscribe(
@@ -66,7 +67,7 @@ final class ModelConsumers {
 
     /** Adds a consumer that never responds, and returns the action that disconnects it. */
     Runnable addSilent(Consumer<Message> received) {
-        return queues.subscribe(
+        QueueSubscriptions.Attachment attachment = queues.subscribe(
                 QueueTopic.parse("$queue/" + Scenario.QUEUE).orElseThrow(), new QueueSubscriptions.Subscriber() {
                     @Override
                     public String clientId() {
@@ -81,7 +82,8 @@ final class ModelConsumers {
                         received.accept(message);
                         return OfferResult.SENT;
                     }
-                })::close;
+                });
+        return () -> attachment.close(CloseCause.LOST);
     }
 
     boolean areHealthy() {
@@ -127,7 +129,7 @@ final class ModelConsumers {
             } else {
                 ledger.rejected(message);
             }
-            delivery.onResponse().accept(accepted);
+            delivery.onResponse().accept(accepted ? 0 : 0x80);
         }
     }
 }

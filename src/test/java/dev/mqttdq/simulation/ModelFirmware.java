@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * A device that consumes its commands at the listener, as real firmware does. It never sends DISCONNECT, and its
- * connection stays half-open when it sleeps or restarts. While it is awake, it reconnects a second after a close.
+ * A device that consumes its commands at the listener, as real firmware does. Unless it {@link #leavesOn} a command,
+ * its connection stays half-open when it sleeps or restarts. While it is awake, it reconnects a second after a
+ * close.
  */
 final class ModelFirmware {
 
@@ -45,6 +46,19 @@ final class ModelFirmware {
     Predicate<String> restartsOn = command -> false;
 
     Predicate<String> rejects = command -> false;
+
+    /** It sends DISCONNECT without reading the command, and sleeps. */
+    Predicate<String> leavesOn = command -> false;
+
+    /** Its link breaks before the command is complete. */
+    Predicate<String> losesLinkOn = command -> false;
+
+    /** Runs behind its SUBSCRIBE packets. */
+    Runnable onConnect = () -> {};
+
+    /** The time from a command to its PUBACK. */
+    int commandSeconds;
+
     int connects;
 
     private final ScriptedSite site;
@@ -89,6 +103,20 @@ final class ModelFirmware {
                 .build());
     }
 
+    void subscribe(String topic) {
+        connection.send(MqttMessageBuilders.subscribe()
+                .messageId(++connection.requests)
+                .addSubscription(MqttQoS.AT_MOST_ONCE, topic)
+                .build());
+    }
+
+    void unsubscribe(String topic) {
+        connection.send(MqttMessageBuilders.unsubscribe()
+                .messageId(++connection.requests)
+                .addTopicFilter(topic)
+                .build());
+    }
+
     private void unlessAsleepAfter(int seconds, Runnable action) {
         int before = sleeps;
         site.scheduler.after(Duration.ofSeconds(seconds), () -> {
@@ -101,6 +129,7 @@ final class ModelFirmware {
     private final class Connection extends ListenerClient {
 
         private int seconds;
+        private int requests;
 
         Connection(Link.Connection transport) {
             super(transport);
@@ -129,11 +158,10 @@ final class ModelFirmware {
         @Override
         void handle(MqttMessage packet) {
             switch (packet.fixedHeader().messageType()) {
-                case CONNACK ->
-                    topics.forEach(topic -> send(MqttMessageBuilders.subscribe()
-                            .messageId(1 + topics.indexOf(topic))
-                            .addSubscription(MqttQoS.AT_MOST_ONCE, topic)
-                            .build()));
+                case CONNACK -> {
+                    topics.forEach(ModelFirmware.this::subscribe);
+                    onConnect.run();
+                }
                 case SUBACK ->
                     codes.addAll(((MqttSubAckMessage) packet).payload().reasonCodes());
                 case DISCONNECT ->
@@ -149,6 +177,15 @@ final class ModelFirmware {
             if (ignores.test(command)) {
                 return;
             }
+            if (leavesOn.test(command)) {
+                send(MqttMessage.DISCONNECT);
+                sleeps++;
+                return;
+            }
+            if (losesLinkOn.test(command)) {
+                close();
+                return;
+            }
             received.add(command);
             int packetId = publish.variableHeader().packetId();
             if (restartsOn.test(command)) {
@@ -156,10 +193,16 @@ final class ModelFirmware {
                 unlessAsleepAfter(3, ModelFirmware.this::wake);
             } else if (rejects.test(command)) {
                 send(WireClient.reply(MqttMessageType.PUBACK, packetId, 0x80));
+            } else if (commandSeconds > 0) {
+                unlessAsleepAfter(commandSeconds, () -> acknowledge(command, packetId));
             } else {
-                acknowledged.add(command);
-                send(WireClient.reply(MqttMessageType.PUBACK, packetId, 0));
+                acknowledge(command, packetId);
             }
+        }
+
+        private void acknowledge(String command, int packetId) {
+            acknowledged.add(command);
+            send(WireClient.reply(MqttMessageType.PUBACK, packetId, 0));
         }
     }
 }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
@@ -105,7 +106,7 @@ final class ModelWorkers {
 
         void disconnect() {
             closed = true;
-            attachment.close();
+            attachment.close(CloseCause.LOST);
         }
 
         private void work() {
@@ -136,7 +137,7 @@ final class ModelWorkers {
                 if (success) {
                     succeeded.add(job);
                 }
-                delivery.onResponse().accept(success);
+                delivery.onResponse().accept(success ? 0 : 0x80);
                 work();
             }
         }

@@ -106,7 +106,7 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
         subscribe();
         assertThat(offeredAfter(60)).hasSize(2);
 
-        offered.get(0).onResponse().accept(true);
+        offered.get(0).onResponse().accept(0);
         assertThat(offeredAfter(60)).containsExactly("d/0", "d/1", "d/2");
     }
 
@@ -125,10 +125,10 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
         subscribe();
         offeredAfter(1);
 
-        offered.get(0).onResponse().accept(false);
+        offered.get(0).onResponse().accept(0x80);
         assertThat(offeredAfter(7)).hasSize(1);
         assertThat(offeredAfter(4)).hasSize(2);
-        offered.get(1).onResponse().accept(false);
+        offered.get(1).onResponse().accept(0x80);
         assertThat(offeredAfter(60)).hasSize(2);
         assertThat(site.queues.operations().contents("q").deadLetters().count()).isOne();
     }

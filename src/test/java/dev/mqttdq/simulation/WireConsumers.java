@@ -71,7 +71,7 @@ final class WireConsumers implements QueueSubscriptions {
                     return client;
                 },
                 Duration.ZERO));
-        return () -> connected.thenAccept(Client::close);
+        return cause -> connected.thenAccept(Client::close);
     }
 
     private final class Client extends ListenerClient {
@@ -111,9 +111,9 @@ final class WireConsumers implements QueueSubscriptions {
                             TopicForm.ORIGINAL,
                             Packets.inbound(publish).message(0),
                             1,
-                            accepted -> {
+                            code -> {
                                 open.remove(packetId);
-                                acknowledge(packetId, accepted);
+                                acknowledge(packetId, Delivery.consumes(code));
                             }),
                     () -> {});
         }

@@ -3,6 +3,7 @@ package dev.mqttdq.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,9 @@ import tools.jackson.databind.json.JsonMapper;
 public final class DeviceSituations implements AutoCloseable {
 
     private static final int MAX_DELIVERIES = 7;
+
+    /** It consumes a command as 0 does, and shows that a relay passes the code on. */
+    private static final int NO_MATCHING_SUBSCRIBERS = 0x10;
 
     private final QueuesApi api;
     private final String queue;
@@ -53,6 +57,8 @@ public final class DeviceSituations implements AutoCloseable {
         sleepsWithoutDisconnect(ports);
         failsSeveralWakes(ports, 5, "acknowledged");
         failsSeveralWakes(ports, MAX_DELIVERIES, "max_deliveries");
+        disconnectsNormally(ports);
+        subscribesToExactTopics(ports);
         ignoresACommand(ports);
         try (WireClient application = WireClient.mqtt5(ports[0], "application")) {
             application.subscribe("$queue/" + results);
@@ -62,6 +68,8 @@ public final class DeviceSituations implements AutoCloseable {
                 assertThat(outcome.path("payload").asString() + " "
                                 + outcome.path("outcome").asString())
                         .isEqualTo(expected);
+                assertThat(outcome.path("reason_code").asInt(-1))
+                        .isEqualTo(expected.endsWith("acknowledged") ? NO_MATCHING_SUBSCRIBERS : -1);
                 application.puback(record, 0);
             }
         }
@@ -99,12 +107,40 @@ public final class DeviceSituations implements AutoCloseable {
         }
     }
 
+    private void disconnectsNormally(int[] ports) {
+        String command = send("acknowledged");
+        WireClient device = connections.get(connections.size() - 1);
+        for (int visit = 0; visit < 2 * MAX_DELIVERIES; visit++) {
+            device.nextPublish();
+            device.send(MqttMessage.DISCONNECT);
+            api.await(queue, counts -> counts.subscribers() == 0);
+            device = wake(ports);
+        }
+        execute(device, command);
+    }
+
+    private void subscribesToExactTopics(int[] ports) {
+        for (int i = 0; i < ports.length; i++) {
+            WireClient previous = connections.get(connections.size() - 1);
+            WireClient device = wake(ports, "pumps/3/cmd/" + (sent + 2));
+            assertThat(previous.nextDisconnect()).isEqualTo(0x8E);
+            String first = send("acknowledged");
+            String topic = "pumps/3/cmd/" + sent;
+            String second = send("acknowledged");
+            api.await(queue, counts -> String.valueOf(counts.problem()).contains(topic + " matches no filter"));
+            device.subscribe(i == 0 ? topic : "pumps/3/#");
+            execute(device, first, second);
+        }
+    }
+
+    /** Lost connections could dead-letter only the first of the two. */
     private void ignoresACommand(int[] ports) {
         api.update(queue, settings("1s"));
         send("max_deliveries");
+        send("max_deliveries");
         String next = send("acknowledged");
         WireClient device = connections.get(connections.size() - 1);
-        for (int failed = 0; failed < MAX_DELIVERIES; failed++) {
+        for (int failed = 0; failed < 2 * MAX_DELIVERIES; failed++) {
             device.nextPublish();
             assertThat(device.nextDisconnect()).isEqualTo(0x83);
             device = wake(ports);
@@ -129,9 +165,13 @@ public final class DeviceSituations implements AutoCloseable {
     }
 
     private WireClient wake(int[] ports) {
+        return wake(ports, "pumps/3/cmd/#");
+    }
+
+    private WireClient wake(int[] ports, String filter) {
         WireClient device = WireClient.mqtt5(ports[connections.size() % ports.length], "random-" + connections.size());
         connections.add(device);
-        device.subscribe("pumps/3/cmd/#");
+        device.subscribe(filter);
         return device;
     }
 
@@ -139,7 +179,7 @@ public final class DeviceSituations implements AutoCloseable {
         for (String expected : commands) {
             MqttPublishMessage command = device.nextPublish();
             assertThat(WireClient.text(command)).isEqualTo(expected);
-            device.puback(command, 0);
+            device.puback(command, NO_MATCHING_SUBSCRIBERS);
         }
         api.await(queue, counts -> counts.messages() == 0);
     }

@@ -55,8 +55,8 @@ final class QueueOutlines {
         }
     }
 
-    /** Updates {@link #byName}. The word of a former owner does not count. */
-    void publish(List<ServerAddress> peers) {
+    /** Updates {@link #byName}, and returns whether it has changed. The word of a former owner does not count. */
+    boolean publish(List<ServerAddress> peers) {
         byPeer.keySet().retainAll(peers);
         Map<String, MessageQueueSettings> all = new HashMap<>();
         byPeer.forEach((peer, queues) -> queues.values().stream()
@@ -68,6 +68,8 @@ final class QueueOutlines {
                         all.putIfAbsent(queue.renamedFrom(), queue);
                     }
                 }));
+        boolean changed = !all.equals(byName);
         byName = Map.copyOf(all);
+        return changed;
     }
 }

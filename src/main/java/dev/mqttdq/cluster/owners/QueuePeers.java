@@ -131,10 +131,10 @@ public final class QueuePeers extends RemoteQueues {
             }
         }
         others.forEach(this::warnIfListenerIsClosed);
-        outlines.publish(peers);
+        boolean queuesChanged = outlines.publish(peers);
         View seen = new View(peers, own, Map.copyOf(others));
         view = seen;
-        if (!seen.equals(before)) {
+        if (queuesChanged || !seen.equals(before)) {
             notifyListeners();
         }
         if (!peers.isEmpty()) {

@@ -18,13 +18,6 @@ public record Rejection(SubAck code, String reason, String advice) implements Re
     public static final Rejection TOO_MANY =
             new Rejection(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
 
-    public static Rejection ambiguous(String queue, String other) {
-        return new Rejection(
-                SubAck.TOPIC_FILTER_INVALID,
-                "the filter matches the queues " + queue + " and " + other,
-                "Subscribe to the topics of each queue separately, or to $queue/<name>/<filter>");
-    }
-
     public static Rejection noGroup(QueueTopic topic, MessageQueueSettings queue) {
         if (topic.selectsAllOf(queue)) {
             return new Rejection(

@@ -10,11 +10,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The queue that a topic of a SUBSCRIBE means, or why there is none. */
-public sealed interface Resolution permits Resolution.Resolved, Rejection {
+/** The queues that a topic of a SUBSCRIBE means, or why there is none. */
+public sealed interface Resolution permits Resolution.Granted, Rejection {
 
-    /** @param plain whether the client has named no queue, and so can read only one group */
-    record Resolved(QueueTopic topic, boolean plain) implements Resolution {
+    record Granted(List<Resolved> queues) implements Resolution {}
+
+    /** @param plain whether the client has named no queue, and so can read only one group, which the topic selects */
+    record Resolved(QueueTopic topic, boolean plain) {
 
         /** Narrows what the ACL allows for the topic. */
         public Set<Scope> scopes(Set<Scope> allowed) {
@@ -30,39 +32,42 @@ public sealed interface Resolution permits Resolution.Resolved, Rejection {
             String requested, Supplier<List<MessageQueueSettings>> queues, Function<QueueTopic, Set<Scope>> acl) {
         Optional<QueueTopic> named = QueueTopic.parse(requested);
         if (named.isPresent()) {
-            return new Resolved(named.get(), false);
+            return new Granted(List.of(new Resolved(named.get(), false)));
         }
-        if (requested.matches("(?s)\\$(queue|q|share)/.*")) {
+        if (!isPlain(requested)) {
             return Rejection.INVALID;
         }
         return ofPlain(requested, queues.get(), acl);
     }
 
+    /** Whether the topic is an ordinary filter, which names no queue. */
+    static boolean isPlain(String topic) {
+        return !MessageQueueSettings.isOfListener(topic) && !topic.startsWith("$share/");
+    }
+
     /** A reason names a queue or its filter only to a client that may read it. */
     private static Resolution ofPlain(
             String filter, List<MessageQueueSettings> queues, Function<QueueTopic, Set<Scope>> acl) {
-        List<QueueTopic> matching = new ArrayList<>();
+        List<Resolved> covered = new ArrayList<>();
+        List<Resolved> partly = new ArrayList<>();
         Rejection otherwise = Rejection.NO_QUEUE;
         for (MessageQueueSettings queue : queues) {
             QueueTopic topic = QueueTopic.ofPlain(queue.name(), filter).orElse(null);
             if (!queue.servesDevices() || topic == null || !topic.overlaps(queue)) {
                 continue;
             }
-            boolean allowed = acl.apply(topic).contains(Scope.ONE_GROUP);
-            boolean selectsGroup = topic.targetIn(queue).isPresent();
-            if (allowed && selectsGroup) {
-                matching.add(topic);
+            QueueTopic group = topic.wholeGroupIn(queue).orElse(null);
+            boolean allowed = acl.apply(group == null ? topic : group).contains(Scope.ONE_GROUP);
+            if (allowed && group != null) {
+                (topic.targetIn(queue).isPresent() ? covered : partly).add(new Resolved(group, true));
             } else if (allowed) {
                 otherwise = Rejection.noGroup(topic, queue);
-            } else if (selectsGroup) {
+            } else if (group != null) {
                 otherwise = Rejection.NOT_ALLOWED;
             }
         }
-        return switch (matching.size()) {
-            case 0 -> otherwise;
-            case 1 -> new Resolved(matching.get(0), true);
-            default ->
-                Rejection.ambiguous(matching.get(0).name(), matching.get(1).name());
-        };
+        // A filter that is meant for one queue must not dead-letter the commands of another that it merely overlaps.
+        List<Resolved> matching = covered.isEmpty() ? partly : covered;
+        return matching.isEmpty() ? otherwise : new Granted(List.copyOf(matching));
     }
 }

@@ -153,6 +153,13 @@ public final class ClientReports {
                 "Restart that client, and make it subscribe at each connect");
     }
 
+    /** A plain filter was granted, and a change of the queues or the rules has left it without a queue. */
+    public void unservedSubscription(String client, String topic, String cause, String advice) {
+        String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
+                + " no longer has a queue: " + cause;
+        warnAndShow(client, ClientProblems.SUBSCRIPTION_MISSING, event, advice);
+    }
+
     public void subscribed(String client) {
         problems.remove(client, ClientProblems.SUBSCRIPTION_MISSING);
     }

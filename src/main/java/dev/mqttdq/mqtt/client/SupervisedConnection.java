@@ -188,6 +188,11 @@ public final class SupervisedConnection {
         stop(MqttConnection::disconnect);
     }
 
+    /** Like {@link #stop()}, with this reason code in the DISCONNECT. */
+    public void stop(int reasonCode) {
+        stop(connection -> connection.disconnect(reasonCode));
+    }
+
     /** Like {@link #stop}, but without DISCONNECT, so that the broker publishes the will. */
     public void abort() {
         stop(MqttConnection::abort);

@@ -22,6 +22,8 @@ import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Suback;
 import io.netty.channel.EventLoop;
+import io.netty.handler.codec.mqtt.MqttMessage;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -255,8 +257,8 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
-    public void refuse(int packetId) {
-        execute(() -> pipeline().outbound.send(Packets.refusal(packetId)));
+    public void respond(int packetId, int reasonCode) {
+        execute(() -> pipeline().outbound.send(Packets.puback(packetId, reasonCode)));
     }
 
     @Override
@@ -282,6 +284,13 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     @Override
     public void disconnect() {
         execute(() -> close(ConnectHandler::disconnect));
+    }
+
+    @Override
+    public void disconnect(int reasonCode) {
+        MqttMessage packet =
+                MqttMessageBuilders.disconnect().reasonCode((byte) reasonCode).build();
+        execute(() -> close(handler -> handler.disconnect(packet)));
     }
 
     @Override

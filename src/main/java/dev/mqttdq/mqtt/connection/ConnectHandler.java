@@ -198,12 +198,16 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
      * a TCP reset, and the broker could discard the packets that it has not processed yet.
      */
     void disconnect() {
+        disconnect(MqttMessage.DISCONNECT);
+    }
+
+    void disconnect(MqttMessage packet) {
         if (state != State.CONNECTED) {
             abort();
             return;
         }
         state = State.CLOSED;
-        channel.writeAndFlush(MqttMessage.DISCONNECT).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+        channel.writeAndFlush(packet).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
 
         channel.eventLoop().schedule(this::abort, DISCONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

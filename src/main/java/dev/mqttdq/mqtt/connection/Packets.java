@@ -11,7 +11,6 @@ import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.Login;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.PublishProperties;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.Will;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -178,12 +177,10 @@ public final class Packets {
                 new MqttFixedHeader(type, false, flags, false, 0), MqttMessageIdVariableHeader.from(packetId));
     }
 
-    /** PUBACK of a message that is not taken. */
-    static MqttMessage refusal(int packetId) {
+    static MqttMessage puback(int packetId, int reasonCode) {
         return new MqttMessage(
                 new MqttFixedHeader(MqttMessageType.PUBACK, false, MqttQoS.AT_MOST_ONCE, false, 0),
-                new MqttPubReplyMessageVariableHeader(
-                        packetId, (byte) ReasonCodes.FIRST_ERROR, MqttProperties.NO_PROPERTIES));
+                new MqttPubReplyMessageVariableHeader(packetId, (byte) reasonCode, MqttProperties.NO_PROPERTIES));
     }
 
     static Connack connack(MqttConnAckMessage message, ProtocolVersion version) {

@@ -126,7 +126,7 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
     }
 
     @Override
-    public void refuse(int packetId) {
+    public void respond(int packetId, int reasonCode) {
         throw new UnsupportedOperationException("a message of a shared session may have other receivers");
     }
 

@@ -28,6 +28,7 @@ public final class Consumer {
 
     private final QueueTopic topic;
     private final String clientId;
+    private final @Nullable String username;
     private final String connectionId;
     private @Nullable Subscriber subscriber;
 
@@ -67,11 +68,21 @@ public final class Consumer {
         this.topic = topic;
         this.subscriber = subscriber;
         clientId = subscriber.clientId();
+        username = subscriber.username();
         connectionId = subscriber.connectionId();
     }
 
     String clientId() {
         return clientId;
+    }
+
+    @Nullable
+    String username() {
+        return username;
+    }
+
+    List<String> filters() {
+        return subscriber == null ? List.of() : subscriber.filters();
     }
 
     QueueTopic topic() {

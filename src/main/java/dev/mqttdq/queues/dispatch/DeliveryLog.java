@@ -14,8 +14,15 @@ public final class DeliveryLog {
     /** Beyond this, the oldest entries are forgotten, and their outcomes name no client. */
     private static final int MAX_ENTRIES = 200_000;
 
-    /** @param clientId the client that acknowledged it, or else the last that got it */
-    public record Entry(int deliveries, @Nullable String clientId) {}
+    /**
+     * @param clientId the client that acknowledged it, or else the last that got it
+     * @param reasonCode of that client's PUBACK; null if it sent none
+     */
+    public record Entry(
+            int deliveries,
+            @Nullable String clientId,
+            @Nullable String username,
+            @Nullable Integer reasonCode) {}
 
     private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
     private boolean enabled;
@@ -27,20 +34,25 @@ public final class DeliveryLog {
         }
     }
 
-    void delivered(long offset, String clientId) {
+    void delivered(long offset, Consumer consumer) {
         if (enabled) {
-            byOffset.put(offset, new Entry(take(offset).deliveries + 1, clientId));
+            byOffset.put(
+                    offset, new Entry(take(offset).deliveries + 1, consumer.clientId(), consumer.username(), null));
             if (byOffset.size() > MAX_ENTRIES) {
                 byOffset.remove(byOffset.keySet().iterator().next());
             }
         }
     }
 
-    void acknowledgedLate(long offset, String clientId) {
-        byOffset.computeIfPresent(offset, (same, entry) -> new Entry(entry.deliveries, clientId));
+    void responded(long offset, Consumer consumer, int reasonCode) {
+        if (enabled) {
+            byOffset.computeIfPresent(
+                    offset,
+                    (same, entry) -> new Entry(entry.deliveries, consumer.clientId(), consumer.username(), reasonCode));
+        }
     }
 
     public Entry take(long offset) {
-        return Objects.requireNonNullElse(byOffset.remove(offset), new Entry(0, null));
+        return Objects.requireNonNullElse(byOffset.remove(offset), new Entry(0, null, null, null));
     }
 }

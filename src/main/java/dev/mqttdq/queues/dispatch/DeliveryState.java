@@ -48,6 +48,18 @@ final class DeliveryState {
     /** Whether an acknowledgement arrived after its timeout. */
     boolean acknowledged;
 
+    /** Whether a lost connection of its device is among its failures. */
+    boolean failedByClose;
+
+    /** Whether even a new connection must wait for the next round. */
+    boolean throttled;
+
+    /** Null unless it waits for its device to subscribe to its topic. */
+    @Nullable
+    Unmatched unmatched;
+
+    record Unmatched(Consumer device, long sinceNanos, String cause) {}
+
     DeliveryState(long offset, int attempts) {
         this.offset = offset;
         this.attempts = attempts;
@@ -87,6 +99,7 @@ final class DeliveryState {
     void nextRound() {
         excluded = Set.of();
         awaitsIdleConsumer = false;
+        throttled = false;
         waits++;
     }
 }

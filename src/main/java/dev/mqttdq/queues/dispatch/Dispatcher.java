@@ -137,6 +137,12 @@ public final class Dispatcher {
         capacityChanged(consumer);
     }
 
+    /** Offers a command again that matched none of the consumer's earlier filters. */
+    public void filtersChanged(Consumer consumer) {
+        redelivery.filtersChanged(consumer);
+        proceed();
+    }
+
     /** Makes a device the only consumer of its group. The others return their messages when their connections close. */
     private void takeOverGroup(Consumer device) {
         String group = device.group();
@@ -168,15 +174,17 @@ public final class Dispatcher {
         }
     }
 
-    /** Removes a consumer, whose messages in flight are redelivered to others. */
-    public void detach(Consumer consumer) {
+    private void detach(Consumer consumer) {
+        detach(consumer, CloseCause.NORMAL);
+    }
+
+    /** Removes a consumer, whose messages in flight are redelivered to others. The cause matters only for a device. */
+    public void detach(Consumer consumer, CloseCause cause) {
         Future<?> graceTimer = leaving.remove(consumer);
         if (graceTimer != null) {
             graceTimer.cancel(false);
         }
         boolean hadOverdue = !consumer.pendingOverdue().isEmpty();
-        long timeoutNanos = settings.ackTimeout().toNanos();
-        boolean timedOut = timeoutNanos > 0 && consumer.workingNanos(loop.nanoTime()) >= timeoutNanos;
         List<DeliveryState> messages = consumer.abandon();
         counters.inflight.addAndGet(-messages.size());
         boolean subscribed = consumers.remove(consumer);
@@ -184,7 +192,7 @@ public final class Dispatcher {
         if (subscribed && !settings.servesDevices()) {
             redelivery.disconnected(consumer, messages, messages.size() == 1 && !hadOverdue);
         } else if (subscribed && !hadOverdue) {
-            messages.forEach(message -> redelivery.deviceDisconnected(consumer, message, timedOut));
+            messages.forEach(message -> redelivery.deviceDisconnected(consumer, message, cause));
         } else {
             redelivery.requeueWithoutFailure(messages);
         }
@@ -286,13 +294,17 @@ public final class Dispatcher {
         return attached().filter(consumer -> consumer.inflight() > 0).toList();
     }
 
-    private void responded(Consumer consumer, Consumer.Sent sent, boolean consumed) {
+    private void responded(Consumer consumer, Consumer.Sent sent, int reasonCode) {
+        boolean consumed = Delivery.consumes(reasonCode);
         long now = loop.nanoTime();
         if (consumed) {
             groupProblems.acknowledged(sent.message().group);
         }
         if (consumer.responded(sent, now)) {
             counters.inflight.decrementAndGet();
+            if (!sent.message().acknowledged) {
+                deliveryLog.responded(sent.message().offset, consumer, reasonCode);
+            }
             if (consumed) {
                 redelivery.settle(sent.message().offset, Settlement.PUBLISHED);
             } else {
@@ -300,7 +312,7 @@ public final class Dispatcher {
                 redelivery.rejected(consumer, sent.message());
             }
         } else if (consumer.respondedLate(sent, now) && consumed) {
-            deliveryLog.acknowledgedLate(sent.message().offset, consumer.clientId());
+            deliveryLog.responded(sent.message().offset, consumer, reasonCode);
             redelivery.acknowledgedLate(sent.message().offset);
         }
         if (leaving.containsKey(consumer) && consumer.isIdle()) {
@@ -405,7 +417,8 @@ public final class Dispatcher {
             switch (result) {
                 case SENT -> {
                     state.attempts++;
-                    deliveryLog.delivered(state.offset, consumer.clientId());
+                    deliveryLog.delivered(state.offset, consumer);
+                    state.unmatched = null;
                     state.awaitsIdleConsumer = false;
                     counters.delivered.increment();
                     counters.inflight.incrementAndGet();
@@ -415,6 +428,11 @@ public final class Dispatcher {
                 case NO_ROOM -> consumers.update(consumer);
                 case TOO_LARGE -> redelivery.tooLarge(consumer, state);
                 case OWN_MESSAGE -> redelivery.skip(consumer, state);
+                case NOT_SUBSCRIBED -> {
+                    if (!redelivery.awaitFilter(consumer, state, message.topic())) {
+                        return;
+                    }
+                }
             }
         }
         redelivery.notAccepted(state);
@@ -428,7 +446,7 @@ public final class Dispatcher {
                 settings.topicForm(),
                 message,
                 state.attempts + 1,
-                consumed -> loop.execute(() -> responded(consumer, sent, consumed)));
+                reasonCode -> loop.execute(() -> responded(consumer, sent, reasonCode)));
         boolean alone = redelivery.isSuspect(state) && consumer.isIdle();
         return consumer.offer(sent, delivery, alone, () -> loop.execute(() -> unblock(consumer)));
     }

@@ -11,8 +11,10 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,10 @@ final class GroupProblems {
     private static final int MAX_FAILURES = 32;
     private static final int MAX_NAMED_GROUPS = 5;
     private static final int MAX_COUNTED_GROUPS = 10_000;
+
+    /** An outage can affect a whole fleet, and a forgotten group could lose a second command. */
+    private static final int MAX_PROTECTED_GROUPS = 100_000;
+
     private static final Duration BACKLOG_CHECK = Duration.ofSeconds(10);
 
     /** After this time without another failure, the device counts as absent. */
@@ -50,6 +56,9 @@ final class GroupProblems {
     /** Failures since each group's last acknowledgement. A message's own count ends when it is replaced or expires. */
     private final Map<String, Integer> streaks = new LinkedHashMap<>();
 
+    /** The groups in which lost connections have dead-lettered a command since the last acknowledgement. */
+    private final Set<String> withLostCommand = new LinkedHashSet<>();
+
     /** The latest first. */
     private final Deque<Failure> failures = new ArrayDeque<>(0);
 
@@ -65,6 +74,41 @@ final class GroupProblems {
 
     /** Reports a group that has failed often enough. */
     void failed(MessageQueueSettings settings, DeliveryState message, Kind kind, String cause) {
+        count(settings, message, kind, cause, advice(settings));
+    }
+
+    /** Like {@link #failed}, for a delivery that does not count towards {@code max_deliveries}. */
+    void unacknowledged(MessageQueueSettings settings, DeliveryState message, String cause) {
+        count(
+                settings,
+                message,
+                Kind.GROUP_FAILING,
+                cause,
+                "check that client and its link; these disconnects do not count towards max_deliveries, so the message stays until it is acknowledged, expires or is cancelled");
+    }
+
+    void unmatched(MessageQueueSettings settings, DeliveryState message, String cause) {
+        if (message.group != null) {
+            show(
+                    settings,
+                    message.group,
+                    Kind.GROUP_FAILING,
+                    "waits, because " + cause
+                            + "; make the device subscribe to that topic, or cancel the message if its topic is wrong");
+        }
+    }
+
+    void lostCommand(@Nullable String group) {
+        if (group != null && withLostCommand.add(group) && withLostCommand.size() > MAX_PROTECTED_GROUPS) {
+            withLostCommand.remove(withLostCommand.iterator().next());
+        }
+    }
+
+    boolean hasLostCommand(@Nullable String group) {
+        return withLostCommand.contains(group);
+    }
+
+    private void count(MessageQueueSettings settings, DeliveryState message, Kind kind, String cause, String advice) {
         String group = message.group;
         if (group == null) {
             return;
@@ -79,8 +123,11 @@ final class GroupProblems {
         String count = message.failures >= streak
                 ? "one message " + message.failures + " times"
                 : streak + " deliveries in a row";
-        String text = "group " + Printable.of(group) + " has failed " + count + " (" + Printable.of(cause) + "); "
-                + advice(settings);
+        show(settings, group, kind, "has failed " + count + " (" + Printable.of(cause) + "); " + advice);
+    }
+
+    private void show(MessageQueueSettings settings, String group, Kind kind, String problem) {
+        String text = "group " + Printable.of(group) + " " + problem;
         failures.removeIf(failure -> failure.group.equals(group));
         long until = loop.nanoTime() + FAILURE_SHOWN.plus(settings.ackTimeout()).toNanos();
         failures.addFirst(new Failure(group, kind, text, until));
@@ -101,6 +148,7 @@ final class GroupProblems {
     }
 
     void acknowledged(@Nullable String group) {
+        withLostCommand.remove(group);
         if (!streaks.isEmpty() || !failures.isEmpty()) {
             streaks.remove(group);
             failures.removeIf(failure -> failure.group.equals(group));

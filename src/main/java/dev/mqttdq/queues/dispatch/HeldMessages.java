@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dispatched messages that no consumer can take now, until their retry is due. A message's state must not change
@@ -35,6 +36,11 @@ final class HeldMessages {
             byGroup.put(message.group, message);
         }
         count(message, 1);
+    }
+
+    @Nullable
+    DeliveryState of(@Nullable String group) {
+        return byGroup.get(group);
     }
 
     /** Returns whether it was held. */
@@ -72,6 +78,9 @@ final class HeldMessages {
     }
 
     private static boolean mayGoEarlyTo(Consumer consumer, DeliveryState message) {
+        if (message.throttled) {
+            return false;
+        }
         if (message.awaitsIdleConsumer || !message.excluded.isEmpty()) {
             return message.suitable().test(consumer);
         }

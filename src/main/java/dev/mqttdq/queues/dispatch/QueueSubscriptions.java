@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Attaches the subscriptions of clients to queues. Thread-safe and non-blocking. */
@@ -48,15 +48,18 @@ public interface QueueSubscriptions {
     interface Attachment {
 
         /** The connection has closed, so its messages in flight are redelivered. */
-        void close();
+        void close(CloseCause cause);
 
         /** Sends no more, and redelivers the messages in flight after {@code unsubscribe_grace} or at the close. */
         default void unsubscribe() {
-            close();
+            close(CloseCause.NORMAL);
         }
 
         /** The result of {@link Subscriber#scopes} has changed. */
         default void scopesChanged() {}
+
+        /** The result of {@link Subscriber#filters} has changed. */
+        default void filtersChanged() {}
     }
 
     /**
@@ -67,6 +70,16 @@ public interface QueueSubscriptions {
 
         /** The client's id, for logs. */
         String clientId();
+
+        /** Null for an anonymous client. */
+        default @Nullable String username() {
+            return null;
+        }
+
+        /** The filters of which a message must match one; empty if it accepts all that its topic selects. */
+        default List<String> filters() {
+            return List.of();
+        }
 
         /** With the client ID, it identifies the client's connection, also if a peer relays the subscription. */
         default String connectionId() {
@@ -112,9 +125,8 @@ public interface QueueSubscriptions {
      * @param form selects the topic of the delivery
      * @param message as published, but with the remaining Message Expiry Interval
      * @param attempt 1 for the first delivery to any consumer
-     * @param onResponse gets true for a PUBACK with reason code 0 or 16, which consumes the message, and false for any
-     *     other, which offers it to another subscriber. Thread-safe and non-blocking; ignored once the subscription
-     *     has ended. It does not retain the message.
+     * @param onResponse gets the PUBACK's reason code. Thread-safe and non-blocking; ignored once the subscription has
+     *     ended. It does not retain the message.
      */
     record Delivery(
             long offset,
@@ -122,7 +134,13 @@ public interface QueueSubscriptions {
             TopicForm form,
             BridgeMessage message,
             int attempt,
-            Consumer<Boolean> onResponse) {}
+            IntConsumer onResponse) {
+
+        /** Success and "No matching subscribers" consume the message. Any other reason code rejects it. */
+        public static boolean consumes(int reasonCode) {
+            return reasonCode == 0 || reasonCode == 0x10;
+        }
+    }
 
     /** The outcome of an offer. */
     enum OfferResult {
@@ -132,6 +150,8 @@ public interface QueueSubscriptions {
         /** It exceeds the client's Maximum Packet Size (MQTT 5.0 section 3.1.2.11.4). */
         TOO_LARGE,
         /** The client has published it, and subscribes with No Local. */
-        OWN_MESSAGE
+        OWN_MESSAGE,
+        /** It matches none of the {@link Subscriber#filters}. */
+        NOT_SUBSCRIBED
     }
 }

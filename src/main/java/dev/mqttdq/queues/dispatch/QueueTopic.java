@@ -88,6 +88,15 @@ public record QueueTopic(
                 .map(group -> new Target(Scope.ONE_GROUP, group));
     }
 
+    /** The subscription to the whole group of which its filter matches at least a part; empty if it names none. */
+    public Optional<QueueTopic> wholeGroupIn(MessageQueueSettings queue) {
+        return Optional.ofNullable(filter)
+                .filter(own -> overlaps(queue))
+                .map(own -> queue.groupOf(own.value()))
+                .flatMap(group -> ofPlain(name, queue.filterOf(group)))
+                .filter(whole -> whole.targetIn(queue).isPresent());
+    }
+
     public boolean selectsAllOf(MessageQueueSettings queue) {
         return filter == null
                 || filter.equals(queue.topicFilter())

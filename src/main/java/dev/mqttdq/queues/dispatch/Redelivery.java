@@ -3,6 +3,7 @@ package dev.mqttdq.queues.dispatch;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.store.DropReason;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * message that the consumer could start, or a disconnect while it was the consumer's only message. A disconnect with
  * several messages proves nothing, so they become <em>suspects</em>, which are tried alone.
  *
- * <p>With {@code consumers = devices}, a message has one consumer, and only a rejection delays it.
+ * <p>With {@code consumers = devices}, a message has one consumer, and its {@link CloseCause} decides whether a
+ * disconnect is a failure.
  *
  * <p>Confined to the queue's loop.
  */
@@ -45,6 +47,9 @@ final class Redelivery {
 
     /** How long a message waits for a consumer that is idle, can receive it, or has not failed it. */
     private static final long MAX_WAIT_FOR_OTHERS = Duration.ofSeconds(10).toNanos();
+
+    /** A device sends its SUBSCRIBE packets within this time, so a missing filter is reported only afterwards. */
+    private static final long SUBSCRIBE_GRACE = Duration.ofSeconds(3).toNanos();
 
     private final PartitionQueue store;
     private final Dispatcher.Context context;
@@ -111,13 +116,70 @@ final class Redelivery {
         failed(consumer, message, "rejected it", true);
     }
 
-    /** The connection of a device has closed. Its next one gets the message at once. */
-    void deviceDisconnected(Consumer device, DeliveryState message, boolean timedOut) {
-        message.failures++;
+    /**
+     * A lost connection does not prove that the command is at fault. It can therefore dead-letter only one, until the
+     * device acknowledges something again.
+     */
+    void deviceDisconnected(Consumer device, DeliveryState message, CloseCause close) {
+        boolean spared = close == CloseCause.LOST && groupProblems.hasLostCommand(message.group);
+        boolean counts = close != CloseCause.NORMAL && !spared;
+        if (counts) {
+            message.failures++;
+            message.failedByClose |= close == CloseCause.LOST;
+        }
         String cause = device.clientId()
-                + (timedOut ? " did not acknowledge it in time" : " disconnected without acknowledging it");
-        if (!finishIfDone(message, cause)) {
+                + (close == CloseCause.TIMEOUT
+                        ? " did not acknowledge it in time"
+                        : " disconnected without acknowledging it");
+        if (finishIfDone(message, cause)) {
+            return;
+        }
+        if (counts) {
             groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_FAILING, cause);
+        } else {
+            groupProblems.unacknowledged(settings, message, cause);
+        }
+        if (spared) {
+            message.throttled = true;
+            message.retryAtNanos = loop.nanoTime() + MAX_BACK_OFF;
+            hold(message);
+        } else {
+            requeue(message);
+        }
+    }
+
+    /**
+     * Excludes a device that has no filter for a command, because another SUBSCRIBE may follow. Returns false if that
+     * has lasted for {@code ack_timeout}, and the command becomes a dead letter.
+     */
+    boolean awaitFilter(Consumer device, DeliveryState message, String topic) {
+        long now = loop.nanoTime();
+        DeliveryState.Unmatched earlier = message.unmatched;
+        long since = earlier != null && earlier.device().equals(device) ? earlier.sinceNanos() : now;
+        String cause = Printable.of(topic) + " matches no filter of " + Printable.of(device.clientId()) + ": "
+                + Printable.of(String.join(", ", device.filters()));
+        long left = settings.ackTimeout().isZero() || settings.maxDeliveries() < 0
+                ? Long.MAX_VALUE
+                : settings.ackTimeout().toNanos() - (now - since);
+        if (left <= 0) {
+            deadLetter(message, cause);
+            return false;
+        }
+        if (earlier != null && !earlier.device().equals(device)) {
+            // Its connections may all be shorter than the grace period.
+            groupProblems.unmatched(settings, message, earlier.cause());
+        }
+        message.unmatched = new DeliveryState.Unmatched(device, since, cause);
+        message.retryAtNanos = now + Math.min(left, now - since < SUBSCRIBE_GRACE ? SUBSCRIBE_GRACE : MAX_BACK_OFF);
+        message.exclude(device, consumers.receiving());
+        remember(message);
+        return true;
+    }
+
+    void filtersChanged(Consumer device) {
+        DeliveryState message = held.of(device.group());
+        if (message != null && message.unmatched != null) {
+            held.remove(message);
             requeue(message);
         }
     }
@@ -343,15 +405,22 @@ final class Redelivery {
         if (settleIfAcknowledged(message)) {
             return true;
         }
-        int failures = message.failures;
-        if (settings.maxDeliveries() < 0 || failures < settings.maxDeliveries()) {
+        if (settings.maxDeliveries() < 0 || message.failures < settings.maxDeliveries()) {
             return false;
         }
+        if (message.failedByClose) {
+            groupProblems.lostCommand(message.group);
+        }
+        deadLetter(message, lastFailure);
+        return true;
+    }
+
+    private void deadLetter(DeliveryState message, String lastFailure) {
+        int failures = message.failures;
         forget(message.offset);
         store.fetch(
                 message.offset,
                 found -> found.forEach(stored -> deadLetter(stored, DropReason.MAX_DELIVERIES, failures, lastFailure)));
-        return true;
     }
 
     /** Settles a message once its dead letter is durable. Thread-safe. */
@@ -398,6 +467,9 @@ final class Redelivery {
 
     private void retryDue() {
         for (DeliveryState message : held.takeDue(loop.nanoTime())) {
+            if (message.unmatched != null) {
+                groupProblems.unmatched(settings, message, message.unmatched.cause());
+            }
             message.nextRound();
             store.retry(message.offset);
         }
@@ -412,7 +484,7 @@ final class Redelivery {
     }
 
     boolean isRetrying() {
-        return !retries.isEmpty();
+        return !retries.isEmpty() || held.size() > 0;
     }
 
     /** The last failure of a message that has been retried for some time; null if there is none. */

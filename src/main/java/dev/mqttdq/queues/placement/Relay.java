@@ -19,6 +19,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.queues.dispatch.CloseCause;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
@@ -60,6 +61,9 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private boolean ending;
     private boolean unsubscribed;
     private @Nullable SubscribingConnection current;
+
+    /** The consumer's filters, as the peer knows them. */
+    private List<String> filters = List.of();
 
     /** A consumer's subscription and limits. */
     public record RelayedConsumer(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
@@ -112,11 +116,15 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         }
     }
 
+    private void end() {
+        end(CloseCause.NORMAL);
+    }
+
     /** The peer redelivers unacknowledged messages to others. */
-    public void end() {
+    public void end(CloseCause cause) {
         loop.execute(() -> {
             ended = true;
-            supervisor.stop();
+            supervisor.stop(cause.reasonCode());
             buffered.clear();
             relays.clearFailure(this);
             if (hasSocket) {
@@ -142,6 +150,30 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         });
     }
 
+    public void filtersChanged() {
+        loop.execute(this::sendFilters);
+    }
+
+    /** At the peer, a relay's plain filters only restrict its subscription to the queue. */
+    private void sendFilters() {
+        SubscribingConnection connection = current;
+        if (connection == null) {
+            return;
+        }
+        List<String> wanted = consumer.filters();
+        for (String filter : wanted) {
+            if (!filters.contains(filter)) {
+                // A peer before 0.11.0 refuses them. It then sends all commands, and we reject those without a filter.
+                connection.subscribe(filter, 0, Qos.AT_LEAST_ONCE, 2, suback -> {});
+            }
+        }
+        List<String> removed =
+                filters.stream().filter(filter -> !wanted.contains(filter)).toList();
+        // One at a time, because together they could exceed the peer's packet size.
+        removed.forEach(filter -> connection.unsubscribe(List.of(filter), failure -> {}));
+        filters = wanted;
+    }
+
     /** Stops relaying, and completes when the consumer has no message in flight. */
     public CompletableFuture<Void> quiesce() {
         held.shut();
@@ -158,6 +190,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             return;
         }
         current = connection;
+        filters = List.of();
+        sendFilters();
         connection.subscribe(
                 topic.topic(),
                 new RelayOptions(consumer.noLocal(), consumer.scopes()).identifier(),
@@ -201,7 +235,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         // A skipped message has no payload and must not be consumed.
         publishes.stream()
                 .filter(publish -> publish.skipped() != null)
-                .forEach(publish -> connection.refuse(publish.packetId()));
+                .forEach(publish -> connection.respond(publish.packetId(), ReasonCodes.FIRST_ERROR));
         List<Buffered> arrived = publishes.stream()
                 .filter(publish -> publish.skipped() == null)
                 .map(publish -> new Buffered(connection, publish.packetId(), publish.message(now)))
@@ -228,7 +262,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
                 return;
             }
             if (result != OfferResult.SENT) {
-                next.from().refuse(next.packetId());
+                next.from().respond(next.packetId(), ReasonCodes.FIRST_ERROR);
             } else {
                 inflight++;
             }
@@ -240,12 +274,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private Delivery delivery(Buffered next) {
         SubscribingConnection from = next.from();
         int packetId = next.packetId();
-        return new Delivery(packetId, null, TopicForm.ORIGINAL, next.message(), 1, consumed -> {
-            if (consumed) {
-                from.acknowledge(packetId, Qos.AT_LEAST_ONCE);
-            } else {
-                from.refuse(packetId);
-            }
+        return new Delivery(packetId, null, TopicForm.ORIGINAL, next.message(), 1, reasonCode -> {
+            from.respond(packetId, reasonCode);
             loop.execute(() -> {
                 inflight--;
                 deliverPending();

@@ -5,6 +5,9 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Opens this instance's relays, counts their sockets, and reports those that keep failing. Thread-safe. */
 public final class Relays implements RuntimeWarnings {
@@ -24,6 +28,7 @@ public final class Relays implements RuntimeWarnings {
     private static final Duration REPORT_AFTER = Duration.ofSeconds(10);
 
     private static final int MAX_REPORTED_QUEUES = 5;
+    private static final String USER = "user=";
 
     private record Failure(String queue, String cause, long sinceNanos) {}
 
@@ -49,7 +54,9 @@ public final class Relays implements RuntimeWarnings {
     }
 
     public Relay open(PeerListenerEndpoint endpoint, Relay.RelayedConsumer consumer) {
+        String user = consumer.consumer().username();
         String username = PeerListenerEndpoint.USERNAMES + node + "/" + opened.incrementAndGet() + "/"
+                + (user == null ? "" : USER + URLEncoder.encode(user, StandardCharsets.UTF_8) + "/")
                 + consumer.consumer().connectionId();
         return new Relay(endpoint, username, consumer, this, network, nanoTime);
     }
@@ -57,6 +64,13 @@ public final class Relays implements RuntimeWarnings {
     /** The connection ID of the client for which a peer's relay has this user name. */
     public static String connectionIdOf(String username) {
         return username.substring(username.lastIndexOf('/') + 1);
+    }
+
+    /** The user name of that client; null if it is anonymous, or the peer is older than 0.11.0. */
+    public static @Nullable String userOf(String username) {
+        String[] parts = username.split("/", -1);
+        String user = parts[parts.length - 2];
+        return user.startsWith(USER) ? URLDecoder.decode(user.substring(USER.length()), StandardCharsets.UTF_8) : null;
     }
 
     /** All connections to one peer share a log. */

@@ -211,19 +211,19 @@ public final class DispatchFixture {
                     .reduce((earlier, later) -> later)
                     .orElseThrow()
                     .onResponse()
-                    .accept(consumed);
+                    .accept(consumed ? 0 : 0x80);
             loop.run();
         }
 
         void acknowledgeAll() {
-            List.copyOf(received).forEach(delivery -> delivery.onResponse().accept(true));
+            List.copyOf(received).forEach(delivery -> delivery.onResponse().accept(0));
             loop.run();
         }
 
         /** Acknowledges the first that it has not answered here before, if there is one. */
         void acknowledgeNext() {
             if (answered < received.size()) {
-                received.get(answered++).onResponse().accept(true);
+                received.get(answered++).onResponse().accept(0);
                 loop.run();
             }
         }
@@ -252,7 +252,7 @@ public final class DispatchFixture {
         }
 
         void end() {
-            dispatcher.detach(consumer);
+            dispatcher.detach(consumer, CloseCause.LOST);
             loop.run();
         }
     }

@@ -854,7 +854,7 @@ class DispatcherTest {
         queue.publish(Redelivery.MAX_HELD + 100);
         Client client = queue.client("a");
         for (int i = 0; i < client.received.size(); i++) {
-            client.received.get(i).onResponse().accept(false);
+            client.received.get(i).onResponse().accept(0x80);
             queue.loop.run();
         }
         int rejected = client.received.size();

@@ -1,0 +1,35 @@
+package dev.mqttdq.listener.consume;
+
+import dev.mqttdq.loop.TaskLoop;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Lets a device finish its commands before a refused publish closes its connection. It would otherwise run a command
+ * at each reconnect, and never get to acknowledge it. Confined to the listener's thread.
+ */
+public final class DelayedClose {
+
+    /** The device resends the refused message at each connect, so this may be its only time to get commands. */
+    private static final Duration DELIVERY_TIME = Duration.ofSeconds(1);
+
+    private static final Duration ACK_TIME = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    private DelayedClose() {}
+
+    public static void start(TaskLoop loop, Runnable stopDelivering, BooleanSupplier hasInflight, Runnable close) {
+        loop.schedule(DELIVERY_TIME, () -> {
+            stopDelivering.run();
+            closeWhenIdle(loop, loop.nanoTime() + ACK_TIME.toNanos(), hasInflight, close);
+        });
+    }
+
+    private static void closeWhenIdle(TaskLoop loop, long deadlineNanos, BooleanSupplier hasInflight, Runnable close) {
+        if (hasInflight.getAsBoolean() && loop.nanoTime() - deadlineNanos < 0) {
+            loop.schedule(POLL_INTERVAL, () -> closeWhenIdle(loop, deadlineNanos, hasInflight, close));
+        } else {
+            close.run();
+        }
+    }
+}
