@@ -349,6 +349,11 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     }
 
     @Override
+    public void waitsForBroker(String topic) {
+        context.clients().waitsForBroker(name.toString(), topic);
+    }
+
+    @Override
     public void skipped() {
         context.clients().skipped();
     }

@@ -25,12 +25,22 @@ public final class FakeRouting implements Routing {
 
     public volatile Store b = new Store();
 
+    /** Takes the topics below {@code local/}. */
+    public final Store broker = new Store();
+
     private final ListenerSources sources = new ListenerSources();
 
     public static class Store implements PublishTarget {
 
         final List<InboundPublish> received = Collections.synchronizedList(new ArrayList<>());
         private volatile CompletableFuture<BitSet> result = CompletableFuture.completedFuture(new BitSet());
+
+        public volatile boolean unreachable;
+
+        @Override
+        public boolean isUnreachable() {
+            return unreachable;
+        }
 
         /** Later writes complete with the returned future. */
         public CompletableFuture<BitSet> stall() {
@@ -58,6 +68,9 @@ public final class FakeRouting implements Routing {
 
     @Override
     public List<Destination> destinations(String topic) {
+        if (topic.startsWith("local/")) {
+            return List.of(Destination.LOCAL_BROKER);
+        }
         return Stream.of("a", "b")
                 .filter(name -> topic.startsWith(name + "/") || topic.startsWith("ab/"))
                 .map(name -> new Destination(Destination.Kind.BRIDGE, name))
@@ -66,6 +79,9 @@ public final class FakeRouting implements Routing {
 
     @Override
     public PublishTarget target(Destination destination, boolean mayRelay) {
+        if (destination.equals(Destination.LOCAL_BROKER)) {
+            return broker;
+        }
         return destination.name().equals("a") ? a : b;
     }
 
@@ -90,8 +106,14 @@ public final class FakeRouting implements Routing {
     }
 
     @Override
+    public boolean hasBridgeOrQueue() {
+        return true;
+    }
+
+    @Override
     public boolean mayReject(Destination destination, Supplier<InboundPublish> publish) {
-        return publish.get().topic().endsWith("/keyless");
+        return destination.equals(Destination.LOCAL_BROKER)
+                || publish.get().topic().endsWith("/keyless");
     }
 
     @Override

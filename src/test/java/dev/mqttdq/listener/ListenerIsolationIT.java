@@ -111,7 +111,7 @@ class ListenerIsolationIT {
     }
 
     @Test
-    void aFrozenLocalBrokerIsGivenUpAndUsedAgain() {
+    void aMessageWaitsForAFrozenLocalBroker() {
         assumeTrue(Mosquitto.available());
         try (Mosquitto local = Mosquitto.started()) {
             start("local.server = \"" + local.address() + "\"");
@@ -122,13 +122,8 @@ class ListenerIsolationIT {
             local.freeze();
             client.publish("unmatched", "x", 1, 2);
             awaitStatus("the local broker is unreachable");
-            assertThat(client.nextReply(PUBACK, 2)).isEqualTo(0x80);
             local.thaw();
-
-            await().until(() -> {
-                client.publish("unmatched", "x", 1, 3);
-                return client.nextReply(PUBACK, 3) == 0;
-            });
+            assertThat(client.nextReply(PUBACK, 2)).isZero();
         }
     }
 

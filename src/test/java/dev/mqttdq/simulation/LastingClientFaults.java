@@ -274,9 +274,11 @@ final class LastingClientFaults {
             flood("$local/1");
             connect("mixed", client -> {
                 client.publish("$local/1", "x");
+                client.publish("side/behind", "x");
                 world.scheduler.after(
                         Duration.ofMinutes(1),
-                        () -> ledger.require(client.isClosed(), "a client waits for the local broker without end"));
+                        () -> ledger.require(
+                                client.isClosed(), "a bridge's message waits for the local broker without end"));
             });
         }
 

@@ -15,6 +15,7 @@ public final class ClientProblems {
 
     public static final String PUBLISH_REFUSED = "publish_refused";
     public static final String PUBLISH_WAITING = "publish_waiting";
+    public static final String BROKER_UNREACHABLE = "publish_waiting_for_broker";
     public static final String SUBSCRIPTION_REFUSED = "subscription_refused";
     public static final String SUBSCRIPTION_SILENT = "subscription_silent";
     public static final String SUBSCRIPTION_MISSING = "subscription_missing";

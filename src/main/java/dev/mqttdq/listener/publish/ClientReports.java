@@ -172,6 +172,13 @@ public final class ClientReports {
                         + ". Its next connection gets the message again");
     }
 
+    public void waitsForBroker(String client, String topic) {
+        PublishRefusal outage = PublishRefusal.BROKER_UNREACHABLE;
+        String event =
+                "a message for " + Printable.of(topic) + " from " + Printable.of(client) + " waits: " + outage.reason();
+        warnAndShow(client, ClientProblems.BROKER_UNREACHABLE, event, outage.advice());
+    }
+
     public void stalled(String client, String topic, List<Destination> route, Duration waited) {
         String destinations = route.isEmpty()
                 ? "the listener"

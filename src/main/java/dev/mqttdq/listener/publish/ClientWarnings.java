@@ -29,6 +29,7 @@ final class ClientWarnings implements RuntimeWarnings {
     @Override
     public boolean degradesStatus() {
         return problems.recent(nanoTime.getAsLong()).stream()
-                .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING));
+                .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING)
+                        || problem.kind().equals(ClientProblems.BROKER_UNREACHABLE));
     }
 }

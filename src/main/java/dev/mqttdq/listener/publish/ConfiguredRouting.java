@@ -161,6 +161,11 @@ public final class ConfiguredRouting implements Routing {
     }
 
     @Override
+    public boolean hasBridgeOrQueue() {
+        return !table().selections.isEmpty();
+    }
+
+    @Override
     public boolean mayReject(Destination destination, Supplier<InboundPublish> publish) {
         return switch (destination.kind()) {
             case BRIDGE -> false;

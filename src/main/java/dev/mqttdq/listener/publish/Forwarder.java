@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 final class Forwarder implements PublishTarget, ConnectionListener<PublishingConnection> {
 
     /**
-     * How long the broker may be unresponsive before its messages are rejected. The wait is limited, because a
-     * publisher's later acknowledgements queue behind a forwarded message.
+     * How long the broker may be unresponsive before its messages go back to their {@link PublishQueue}s, which decide
+     * whether they can wait.
      */
     private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(30);
 

@@ -183,8 +183,11 @@ public final class PublishBudget {
         }
 
         boolean fits(long bytes) {
-            return usedBytes == 0
-                    || usedBytes + bytes <= Math.min(MAX_SHARE_BYTES, lane.pool.limitBytes / 2 / lane.shares.size());
+            return usedBytes == 0 || usedBytes + bytes <= limitBytes();
+        }
+
+        long limitBytes() {
+            return Math.min(MAX_SHARE_BYTES, lane.pool.limitBytes / 2 / lane.shares.size());
         }
 
         void queueDeferred() {
@@ -221,6 +224,18 @@ public final class PublishBudget {
         /** The destinations that it is charged to. */
         public List<Destination> route() {
             return route;
+        }
+
+        boolean isShareHalfFull() {
+            return share.usedBytes > share.limitBytes() / 2;
+        }
+
+        boolean pausesItsClient() {
+            return share.deferred != null;
+        }
+
+        boolean pausesOtherClients() {
+            return !lane.waiting.isEmpty();
         }
 
         /** Requests room for the first bytes of the packet. After false, repeat the call when notified. */

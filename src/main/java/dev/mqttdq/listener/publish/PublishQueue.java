@@ -53,30 +53,9 @@ public final class PublishQueue {
 
         /** A message is acknowledged and not stored, as a setting demands. */
         void skipped();
-    }
 
-    private static final class QueuedPublish {
-
-        final InboundPublish publish;
-        final Reservation memory;
-        final Publication publication = new Publication();
-        final long sequence;
-        final boolean closesIfRefused;
-        int destinationsLeft;
-        boolean accepted;
-        boolean failed;
-
-        QueuedPublish(InboundPublish publish, Reservation memory, long sequence, boolean closesIfRefused) {
-            this.publish = publish;
-            this.memory = memory;
-            this.sequence = sequence;
-            this.closesIfRefused = closesIfRefused;
-        }
-
-        /** Neither a will nor a QoS 0 message has a packet ID. */
-        boolean willBeResent() {
-            return publish.packetId() != 0;
-        }
+        /** A message waits for the local broker, which is unreachable. */
+        void waitsForBroker(String topic);
     }
 
     private final Routing routing;
@@ -92,6 +71,12 @@ public final class PublishQueue {
 
     /** The barrier that is in flight; null if there is none. */
     private @Nullable QueuedPublish barrier;
+
+    /** Null until the local broker is unreachable for the first time. */
+    private @Nullable BrokerBacklog backlog;
+
+    /** The last message for a bridge or queue that needs an acknowledgement; -1 if there was none. */
+    private long lastStoredSequence = -1;
 
     private long nextSequence;
     private long firstOfConnection;
@@ -181,10 +166,63 @@ public final class PublishQueue {
     }
 
     public void flush() {
-        if (!waiting.isEmpty() && hasStableTargets()) {
-            dispatch();
-        }
+        do {
+            if (!waiting.isEmpty() && hasStableTargets()) {
+                dispatch();
+            }
+        } while (refuseBlockingBacklog());
         owner.progressed();
+    }
+
+    private boolean isBrokerUnreachable() {
+        PublishTarget broker = routing.target(Destination.LOCAL_BROKER, true);
+        return broker != null && broker.isUnreachable();
+    }
+
+    private void awaitBroker(QueuedPublish entry) {
+        if (backlog == null) {
+            backlog = new BrokerBacklog(
+                    loop,
+                    () -> {
+                        requeueBacklog();
+                        flush();
+                    },
+                    owner::waitsForBroker);
+        }
+        backlog.add(entry);
+    }
+
+    /** The messages are routed again, because a bridge may take them by now. */
+    private void requeueBacklog() {
+        if (backlog != null && !backlog.isEmpty()) {
+            backlog.moveToFrontOf(waiting);
+            if (barrier != null && waiting.contains(barrier)) {
+                barrier = null;
+            }
+        }
+    }
+
+    /** An outage of the broker must not stop bridges and queues. Returns whether a message was refused for that. */
+    private boolean refuseBlockingBacklog() {
+        if (backlog == null || backlog.isEmpty() || !isBrokerUnreachable()) {
+            return false;
+        }
+        boolean holdsUpStorage = waiting.stream()
+                .anyMatch(entry -> !destinations(entry.publish.topic()).contains(Destination.LOCAL_BROKER));
+        return backlog.remove(
+                entry -> (entry.willBeResent() && (holdsUpStorage || entry.sequence < lastStoredSequence))
+                        || needsItsMemory(entry),
+                entry -> refuse(entry, PublishRefusal.BROKER_UNREACHABLE));
+    }
+
+    /** Without memory we stop reading, and cannot see whether a message for a bridge or queue follows. */
+    private boolean needsItsMemory(QueuedPublish entry) {
+        if (!entry.willBeResent() || entry.sequence < firstOfConnection) {
+            // No client waits for its acknowledgement, so nothing would slow the next ones down.
+            return entry.memory.isShareHalfFull();
+        }
+        return (lastStoredSequence >= 0 && entry.memory.pausesItsClient())
+                || (routing.hasBridgeOrQueue() && entry.memory.pausesOtherClients());
     }
 
     /**
@@ -223,8 +261,16 @@ public final class PublishQueue {
             retries = 0;
             waiting.remove();
             next.destinationsLeft = destinations.size();
-            destinations.forEach(one ->
-                    batches.computeIfAbsent(one, any -> new ArrayList<>()).add(next));
+            boolean forwarded = destinations.contains(Destination.LOCAL_BROKER);
+            if (forwarded && ((backlog != null && !backlog.isEmpty()) || isBrokerUnreachable())) {
+                awaitBroker(next);
+            } else {
+                destinations.forEach(one ->
+                        batches.computeIfAbsent(one, any -> new ArrayList<>()).add(next));
+            }
+            if (!forwarded && next.willBeResent()) {
+                lastStoredSequence = next.sequence;
+            }
             if (destinations.isEmpty()) {
                 completeUnrouted(next);
             } else if (isBarrier(next, destinations)) {
@@ -349,7 +395,7 @@ public final class PublishQueue {
         } else if (entry.accepted) {
             complete(entry, Outcome.ACCEPTED);
         } else if (Objects.requireNonNull(inUse.get(last)).isUnreachable()) {
-            refuse(entry, PublishRefusal.BROKER_UNREACHABLE);
+            awaitBroker(entry);
         } else {
             refuse(entry, PublishRefusal.rejectedBy(last));
         }
@@ -390,6 +436,7 @@ public final class PublishQueue {
 
     /** Drops all waiting messages, at shutdown. */
     public void close() {
+        requeueBacklog();
         failWaiting(entry -> true);
     }
 

@@ -26,6 +26,9 @@ public interface Routing {
     /** Whether a topic has no destination only because a setting excludes it or disables its bridge or queue. */
     boolean isSkipped(String topic);
 
+    /** Whether any bridge or queue has the listener as its source. */
+    boolean hasBridgeOrQueue();
+
     /** False if the destination is known to accept this message. */
     boolean mayReject(Destination destination, Supplier<InboundPublish> publish);
 

@@ -11,17 +11,22 @@ import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The test runs the loop's tasks itself, so it can also assert what has not happened. */
 class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
+    private final List<Runnable> timers = new ArrayList<>();
+    private final List<String> reported = new ArrayList<>();
     private final FakeRouting routing = new FakeRouting();
     private final PublishBudget budget = new PublishBudget(1 << 20, 16_384);
     private final PublishQueue queue =
@@ -97,16 +102,86 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         assertThat(publish("a/1").outcome()).isEqualTo(Outcome.ACCEPTED);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void forwardedMessagesWaitForTheBrokerAndKeepTheirOrder(boolean mqtt3) {
+        CompletableFuture<BitSet> write = routing.broker.stall();
+        Publication first = publish("local/1", 1, mqtt3);
+        routing.broker.unreachable = true;
+        publish("local/2", 2, mqtt3);
+        write.complete(BitSet.valueOf(new long[] {1}));
+        runTasks();
+        runTimers();
+        assertThat(first.outcome()).isEqualTo(Outcome.PENDING);
+        assertThat(reported).hasSize(1);
+
+        routing.broker.unreachable = false;
+        routing.broker.stall().complete(new BitSet());
+        publish("local/3", 3, mqtt3);
+        runTimers();
+        assertThat(routing.broker.texts()).containsExactly("local/1", "local/1", "local/2", "local/3");
+        assertThat(first.outcome()).isEqualTo(Outcome.ACCEPTED);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aForwardedMessageIsRefusedOnlyIfItHoldsUpABridge(boolean mqtt3) {
+        routing.broker.unreachable = true;
+        publish("a/1", 1, mqtt3);
+        Publication qos0 = publish("local/0", 0, false);
+        Publication forwarded = publish("local/1", 2, mqtt3);
+        assertThat(forwarded.outcome()).isEqualTo(Outcome.PENDING);
+
+        publish("a/2", 3, mqtt3);
+        assertThat(forwarded.outcome()).isEqualTo(Outcome.REJECTED);
+        assertThat(qos0.outcome()).isEqualTo(Outcome.PENDING);
+        queue.close();
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void qos0MessagesForAnAbsentBrokerNeverPauseTheirClient() {
+        routing.broker.unreachable = true;
+        Publication oldest = publish("local/0", 0, false);
+        for (int i = 0; i < 2_000; i++) {
+            assertThat(publish("local/0", 0, false).outcome()).isEqualTo(Outcome.PENDING);
+        }
+        assertThat(oldest.outcome()).isEqualTo(Outcome.REJECTED);
+    }
+
+    private void runTimers() {
+        tasks.addAll(timers);
+        timers.clear();
+        runTasks();
+    }
+
     private static InboundPublish message(String topic) {
+        return message(topic, 1);
+    }
+
+    private static InboundPublish message(String topic, int packetId) {
         byte[] payload = topic.getBytes(StandardCharsets.UTF_8);
         return new InboundPublish(
-                1, topic, payload, Qos.EXACTLY_ONCE, false, true, MessageProperties.NONE, List.of(), null);
+                packetId,
+                topic,
+                payload,
+                packetId == 0 ? Qos.AT_MOST_ONCE : Qos.EXACTLY_ONCE,
+                false,
+                true,
+                MessageProperties.NONE,
+                List.of(),
+                null);
     }
 
     private Publication publish(String topic) {
+        return publish(topic, 1, true);
+    }
+
+    private Publication publish(String topic, int packetId, boolean mqtt3) {
         PublishBudget.Reservation memory = budget.open(this, queue.routeToCharge(topic), 10, 0, () -> {});
         assertThat(memory.acquire(10)).isTrue();
-        Publication publication = queue.add(message(topic), memory, true, true);
+        Publication publication = queue.add(message(topic, packetId), memory, true, mqtt3);
         queue.flush();
         runTasks();
         return publication;
@@ -125,6 +200,7 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
 
     @Override
     public Future<?> schedule(Duration delay, Runnable task) {
+        timers.add(task);
         return new CompletableFuture<>();
     }
 
@@ -148,6 +224,11 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
 
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {}
+
+    @Override
+    public void waitsForBroker(String topic) {
+        reported.add(topic);
+    }
 
     @Override
     public void skipped() {}

@@ -103,6 +103,9 @@ class SharedBatchesTest {
         public void notStored(String topic, PublishRefusal refusal, boolean closes) {}
 
         @Override
+        public void waitsForBroker(String topic) {}
+
+        @Override
         public void skipped() {}
     }
 }

@@ -1,0 +1,76 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.loop.TaskLoop;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The messages of one client that wait for the unreachable local broker. They are unacknowledged, and keep their
+ * memory in the {@link PublishBudget}. Confined to the listener's thread.
+ */
+final class BrokerBacklog {
+
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
+
+    /** Sorted, because those that were in flight return after later ones have been added. */
+    private final NavigableSet<QueuedPublish> messages =
+            new TreeSet<>(Comparator.comparingLong(entry -> entry.sequence));
+
+    private final TaskLoop loop;
+    private final Runnable retry;
+    private final Consumer<String> report;
+    private long reportAtNanos;
+    private boolean retryScheduled;
+
+    /** @param report gets the topic of a waiting message, repeatedly while the outage lasts */
+    BrokerBacklog(TaskLoop loop, Runnable retry, Consumer<String> report) {
+        this.loop = loop;
+        this.retry = retry;
+        this.report = report;
+        reportAtNanos = loop.nanoTime();
+    }
+
+    boolean isEmpty() {
+        return messages.isEmpty();
+    }
+
+    void add(QueuedPublish entry) {
+        messages.add(entry);
+        if (loop.nanoTime() - reportAtNanos >= 0) {
+            reportAtNanos = loop.nanoTime() + REPORT_INTERVAL.toNanos();
+            report.accept(entry.publish.topic());
+        }
+        if (!retryScheduled) {
+            retryScheduled = true;
+            loop.schedule(RETRY_INTERVAL, () -> {
+                retryScheduled = false;
+                retry.run();
+            });
+        }
+    }
+
+    void moveToFrontOf(Deque<QueuedPublish> queue) {
+        messages.descendingSet().forEach(queue::addFirst);
+        messages.clear();
+    }
+
+    /** Tests the oldest first, and each after the removal of the earlier ones. Returns whether any was removed. */
+    boolean remove(Predicate<QueuedPublish> which, Consumer<QueuedPublish> removed) {
+        int before = messages.size();
+        for (Iterator<QueuedPublish> all = messages.iterator(); all.hasNext(); ) {
+            QueuedPublish entry = all.next();
+            if (which.test(entry)) {
+                all.remove();
+                removed.accept(entry);
+            }
+        }
+        return messages.size() < before;
+    }
+}
