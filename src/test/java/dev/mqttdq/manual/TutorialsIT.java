@@ -240,7 +240,7 @@ class TutorialsIT {
             ports.put("1883", broker.port());
             ManualPage page = withFreePorts("docs/queues/device-commands.md");
             List<String> steps = page.blocks("sh");
-            assertThat(steps).hasSize(4);
+            assertThat(steps).hasSize(5);
             Files.writeString(directory.resolve("pump.c"), page.blocks("c").get(0));
             Files.writeString(
                     directory.resolve("devices.conf"), page.blocks("hocon").get(0));
@@ -252,6 +252,7 @@ class TutorialsIT {
 
             assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
             assertThat(shell.run(steps.get(3))).isEqualTo(page.blocks("text").get(1));
+            assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(2));
             assertThat(shell.run(withFreePorts("docs/queues/message-groups.md")
                             .blocks("sh")
                             .get(0)))
