@@ -55,7 +55,8 @@ final class ConfigurationDocuments {
                     "max_packet_size",
                     "subscribe_qos",
                     "retain_handling",
-                    "watch_drops"));
+                    "watch_drops",
+                    "unsubscribe_delay"));
 
     /** The cells for {@code defaults = v2}, where they differ from the declared defaults of v1. */
     static final Map<String, String> V2_DEFAULTS = Map.ofEntries(
@@ -235,7 +236,7 @@ final class ConfigurationDocuments {
             case TEXT -> "text";
             case SECRET -> "secret";
             case SIZE -> "size";
-            case DURATION -> "duration";
+            case DURATION -> (type.acceptsAuto() ? "`auto` or " : "") + "duration";
             case CHOICE -> "`" + String.join("`, `", type.choices()) + "`";
             case LIST -> "list";
             case TEXTS -> "text, or a list";

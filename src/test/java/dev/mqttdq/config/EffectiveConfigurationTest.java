@@ -74,7 +74,7 @@ class EffectiveConfigurationTest {
                         username_file = e, password_file = f, proxy = "http://me:pass@proxy:1"
                         auth_method = m, auth_data_file = g
                         proto_ver = v5, keepalive_s = 1, clientid_prefix = c, session_expiry_s = 1, receive_maximum = 1
-                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = false
+                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = false, unsubscribe_delay = 0
                         fallback_servers = ["b:1"], max_reconnect_delay_s = 5, max_bytes_per_second = 8KB, topic_aliases = false
                         require_site_tags = false, clientid = device, primary_retry_s = 5, max_connects_per_minute = 14
                         profile_limits { max_qos = 1, retain = false, will = false, max_payload_bytes = 1, max_inflight_qos2 = 1

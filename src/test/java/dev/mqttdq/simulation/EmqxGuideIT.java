@@ -75,6 +75,41 @@ class EmqxGuideIT {
         }
     }
 
+    /** The default window of 32 carries 320 messages a second on this link, and 190 are published. */
+    @Test
+    void aWiderFilterDoesNotOverflowABusySession() {
+        int queued = 300;
+        int total = 6_500;
+        EmqxPolicy emqx = local.call(() -> EmqxPolicy.addTo(local.broker.model, local.scheduler));
+        try (ServiceProcess before = start("")) {
+            before.terminate();
+        }
+        local.run(() -> {
+            IntStream.range(0, queued).forEach(i -> local.broker.publish("a/east/x", "n" + i));
+            publishAfterWidening(queued, total);
+        });
+
+        try (ServiceProcess after = start("bridges.up.filter_topic = \"a/#\"")) {
+            await().atMost(TIMEOUT).until(() -> received(cloud, "a/#").contains("n" + (total - 1)));
+
+            assertThat(local.call(emqx::dropped)).isZero();
+            assertThat(received(cloud, "a/#").stream().distinct().count()).isEqualTo(total);
+            after.status().awaitOk("up");
+        }
+    }
+
+    /** Waits for the new subscription, so that a slow start of the process does not overflow the session. */
+    private void publishAfterWidening(int next, int end) {
+        boolean widened = local.broker.subscribeRequests.contains("a/#");
+        if (widened) {
+            local.broker.publish("a/east/x", "n" + next);
+        }
+        if (next + 1 < end) {
+            local.scheduler.after(
+                    Duration.ofSeconds(1).dividedBy(190), () -> publishAfterWidening(widened ? next + 1 : next, end));
+        }
+    }
+
     private static void useBrokerFileOfGuide(SocketBroker server) {
         Config file = ConfigFactory.parseString(GUIDE.blocks("ini").get(0));
         server.run(() -> {
@@ -87,7 +122,7 @@ class EmqxGuideIT {
 
     private ServiceProcess start(String settings) {
         ServiceProcess service = ServiceProcess.builder("emqx-guide", directory)
-                .config("local.profile = emqx" + """
+                .config(GUIDE.blocks("hocon").get(0) + """
 
                 defaults = v2
                 local.server = "%s"

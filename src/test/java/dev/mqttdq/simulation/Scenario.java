@@ -489,10 +489,17 @@ final class Scenario {
                         disabled.contains(route) ? ", enable = false" : "");
     }
 
+    /** A further random draw would change the scenarios of the recorded seeds. */
+    private String derivedRemoteSettings() {
+        int choice = Math.floorMod(remote.hashCode(), 6);
+        return ", unsubscribe_delay = " + List.of("auto", "0", "20s").get(choice % 3)
+                + (remote.contains("profile") && choice < 3 ? ", profile_limits.max_inflight_qos2 = 10" : "");
+    }
+
     private String settings(String host) {
         return "defaults = " + defaults
                 + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
-                        .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host))
+                        .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host) + derivedRemoteSettings())
                 + (direct && host.equals(MAIN_HOST) ? listenerSettings() : "")
                 + fixed.keySet().stream()
                         .filter(route ->

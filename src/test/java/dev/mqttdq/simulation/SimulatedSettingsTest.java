@@ -39,6 +39,7 @@ class SimulatedSettingsTest {
     /** The scenario derives these from its other choices, or an operator action sets them. */
     private static final Set<String> DERIVED = Set.of(
             "profile_limits",
+            "unsubscribe_delay",
             "session_expiry_s",
             "queue.when_full",
             "enable",

@@ -5,6 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.simulation.ModelBroker.Queueing;
 import java.nio.file.Path;
@@ -290,22 +291,128 @@ class SubscriptionEditScenariosTest {
     }
 
     @Test
-    void aSessionThatKeptUpExpectsNoPauseOfNats() {
+    void aSessionThatKeptUpWaitsForAPauseOfNatsToo() {
         String legacy = "local.proto_ver = v4";
         site.start(EAST + legacy);
         site.reload(WHOLE + legacy);
-        trickle(6, 1);
+        trickle(30, 1);
+        assertThat(site.local.filtersOf("mqtt-dq-one")).contains("a/east/#");
+        trickle(12, 1);
         assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
     }
 
-    @Test
-    void aTrickleAfterALongBacklogMayBeItsRest() {
-        site.start(EAST);
+    @ParameterizedTest
+    @CsvSource({"v4, 80, true", "v5, 40, false"})
+    void aTrickleAfterALongBacklogMayBeItsRestOnlyAtNats(String version, int seconds, boolean waits) {
+        String protocol = "local.proto_ver = " + version;
+        site.start(EAST + protocol);
         site.stop();
         publish(1_024, 1);
-        site.begin(WHOLE);
-        trickle(40, 1);
+        site.begin(WHOLE + protocol);
+
+        trickle(seconds, 1);
+
+        assertThat(site.local.filtersOf("mqtt-dq-one").contains("a/east/#")).isEqualTo(waits);
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void aDelayOfZeroNeedsNoWait(Edit edit) {
+        site.local.model.queueing.clear();
+        restartWithBacklog(new Edit(edit.before, edit.after + delay("0")), 1);
+        trickle(2, 1);
+
+        assertThat(pendingUnsubscribe()).isEmpty();
+        assertNoMoreDuplicates();
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void aFixedDelayOutlastsTrafficAndSilenceWithoutOverflowingTheNewSession(Edit edit) {
+        EmqxPolicy emqx = EmqxPolicy.addTo(site.local.model, site.scheduler);
+        restartWithBacklog(new Edit(edit.before, edit.after + delay("15min")), 1);
+        trickle(60, 1);
+        site.run(ofSeconds(830));
+        assertThat(pendingUnsubscribe()).singleElement().asString().contains("local.unsubscribe_delay = 15m");
+        assertThat(site.bridge("one").status()).isEqualTo(BridgeStatus.OK);
+
+        site.run(ofSeconds(30));
+
+        assertThat(pendingUnsubscribe()).isEmpty();
+        assertThat(emqx.dropped()).isZero();
+        assertNoMoreDuplicates();
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aFixedDelayDoesNotHoldABusyNewSession() {
+        limitRemoteSource(ofMillis(300));
+        site.start(down(WHOLE));
+        site.reload(down(NEW_PREFIX) + "remotes.cloud.unsubscribe_delay = 5min");
+
+        publishAtRemote(600, ofMillis(80));
+
+        assertThat(site.cloud.model.sessions.get("new-cloud.one").queued.size()).isLessThan(100);
+        assertThat(site.cloud.clientIds()).contains("mqtt-dq-cloud.one");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"outage", "stall", "disk"})
+    void aFixedDelayCountsOnlyTheTimeInWhichTheSessionCanRead(String fault) {
+        site.start(EAST);
+        site.reload(WHOLE + delay("40s"));
+        site.run(ofSeconds(5));
+        switch (fault) {
+            case "outage" -> site.loopback.setState(Link.State.REFUSING);
+            case "stall" -> site.loopback.stall(ofSeconds(50));
+            default -> site.hangStorage(ofSeconds(50));
+        }
+        publish(200, 1);
+        site.run(ofSeconds(50));
+        site.loopback.setState(Link.State.UP);
+
+        site.run(ofSeconds(20));
         assertThat(site.local.filtersOf("mqtt-dq-one")).contains("a/east/#");
+        site.run(ofSeconds(20));
+        assertThat(site.local.filtersOf("mqtt-dq-one")).doesNotContain("a/east/#");
+        assertDeliveredInOrder("east");
+    }
+
+    @ParameterizedTest
+    @MethodSource("edits")
+    void aReloadOfTheDelayAppliesToARunningWait(Edit edit) {
+        restartWithBacklog(new Edit(edit.before, edit.after + delay("1h")), 1);
+        site.run();
+
+        site.reload(edit.after + delay("0"));
+        site.run(ofSeconds(5));
+
+        assertThat(pendingUnsubscribe()).isEmpty();
+        assertNoMoreDuplicates();
+        assertDeliveredInOrder("east", "west");
+    }
+
+    @Test
+    void aReloadOfTheDelayAppliesToARemovedBridge() {
+        site.start(SPLIT + delay("1h"));
+        site.reload(EAST + delay("1h"));
+        site.run();
+        assertThat(site.local.clientIds()).contains("mqtt-dq-two");
+
+        site.reload(EAST + delay("0"));
+        site.run(ofSeconds(10));
+
+        assertThat(site.local.clientIds()).containsExactly("mqtt-dq-one");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1h"})
+    void theDelayDoesNotApplyToAnExclusion(String value) {
+        restartWithBacklog(new Edit(WHOLE, WHOLE + EXCLUSION + bridge("two", "a/west/#") + delay(value)), 1);
+
+        assertDeliveredInOrder("east", "west");
+        assertNoMoreDuplicates();
     }
 
     @Test
@@ -387,8 +494,9 @@ class SubscriptionEditScenariosTest {
         assertThat(site.cloud.filtersOf("site")).contains("a/#").doesNotContain("a/east/#", "a/west/#");
     }
 
-    @Test
-    void thePrefixChangesAtABrokerThatRefusesASecondConnection() {
+    @ParameterizedTest
+    @ValueSource(strings = {"auto", "1h"})
+    void thePrefixChangesAtABrokerThatRefusesASecondConnection(String value) {
         site.local.model.policies.add(new BrokerPolicy() {
             @Override
             public Verdict onConnect(ModelConnection connection) {
@@ -397,7 +505,7 @@ class SubscriptionEditScenariosTest {
                 return taken ? Verdict.reject(0x97) : Verdict.ACCEPT;
             }
         });
-        restartWithBacklog(new Edit(WHOLE, NEW_PREFIX), 1);
+        restartWithBacklog(new Edit(WHOLE, NEW_PREFIX + delay(value)), 1);
         trickle(5, 1);
         assertDeliveredInOrder("east", "west");
         assertThat(site.local.clientIds()).containsExactly("new-one");
@@ -579,13 +687,25 @@ class SubscriptionEditScenariosTest {
         assertThat(site.local.clientIds()).containsExactly("new-one");
     }
 
-    @Test
-    void theDrainOfAnInstanceDoesNotWaitForACatchUp() {
+    @ParameterizedTest
+    @ValueSource(strings = {"auto", "1h"})
+    void theDrainOfAnInstanceDoesNotWaitForACatchUp(String value) {
         site.start(WHOLE);
-        site.reload(NEW_PREFIX);
+        site.reload(NEW_PREFIX + delay(value));
         site.drain();
         site.run(ofSeconds(7));
         assertThat(site.local.clientIds()).isEmpty();
+    }
+
+    private static String delay(String value) {
+        return "local.unsubscribe_delay = " + value + "\n";
+    }
+
+    private List<String> pendingUnsubscribe() {
+        return site.bridge("one").sourceReport().warnings().stream()
+                .filter(warning -> warning.kind().equals("unsubscribe_pending"))
+                .map(SourceWarning::message)
+                .toList();
     }
 
     private static String down(String settings) {

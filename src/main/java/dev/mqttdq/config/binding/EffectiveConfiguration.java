@@ -192,6 +192,9 @@ public final class EffectiveConfiguration {
 
     private static Object plain(Setting setting, Object value) {
         if (value instanceof Duration duration) {
+            if (duration.isNegative()) {
+                return SettingType.AUTO;
+            }
             return setting.key().endsWith("_s") ? duration.toSeconds() : duration.toMillis();
         }
         if (value instanceof Number number

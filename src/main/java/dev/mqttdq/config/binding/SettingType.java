@@ -178,6 +178,9 @@ public record SettingType(
         if (type == long.class) {
             return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));
         }
+        if (type == Duration.class && constraints.isAnnotationPresent(Auto.class)) {
+            return duration(constraints).orAuto(Duration.ofMillis(-1));
+        }
         if (type == Duration.class) {
             return key.endsWith("_s")
                     ? number(constraints, " (seconds)", Duration::ofSeconds)
@@ -227,11 +230,11 @@ public record SettingType(
         throw new IllegalArgumentException(allowed);
     }
 
-    private SettingType orAuto(Object zero) {
+    private SettingType orAuto(Object auto) {
         String either = allowed + ", or " + AUTO;
         return new SettingType(kind, either, min, max, List.of(AUTO), raw -> {
             try {
-                return raw.toString().equalsIgnoreCase(AUTO) ? zero : parser.apply(raw);
+                return raw.toString().equalsIgnoreCase(AUTO) ? auto : parser.apply(raw);
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(either, e);
             }

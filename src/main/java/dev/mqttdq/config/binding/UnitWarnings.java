@@ -52,7 +52,7 @@ final class UnitWarnings {
     }
 
     private static Optional<String> ofBareDuration(Setting setting, long number, Duration parsed) {
-        Duration usual = setting.byDefault().isEmpty()
+        Duration usual = setting.byDefault().isEmpty() || type(setting).acceptsAuto()
                 ? Duration.ZERO
                 : (Duration) type(setting).parser().apply(setting.byDefault());
         if (setting.key().endsWith("_s")) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -53,6 +54,9 @@ import org.springframework.boot.context.properties.bind.Name;
  *     never.
  * @param watchDrops Whether to subscribe to the drop counter of mosquitto or EMQX under {@code $SYS}, and warn when it
  *     grows. Not used with a cloud provider's profile.
+ * @param unsubscribeDelay How long an old filter or session stays subscribed after an edit, so that its backlog
+ *     arrives. Messages are duplicated meanwhile. Use 0 if the broker keeps a backlog after UNSUBSCRIBE; {@code auto}
+ *     estimates the end of the backlog. Outages and waits for the disk do not count.
  * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
  * @param certificates SHA-256 fingerprints of the pinned server certificates; null if only {@code ssl} controls
  *     verification
@@ -89,6 +93,7 @@ public record BrokerSettings(
         @Quiet @DefaultValue("2") Qos subscribeQos,
         @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
         @Quiet @DefaultValue("true") boolean watchDrops,
+        @Quiet @Auto @DefaultValue("auto") @Min(0) Duration unsubscribeDelay,
         @Nullable Boolean shadowsLocal,
         @Nullable List<String> certificates) {
 
@@ -126,6 +131,11 @@ public record BrokerSettings(
     /** {@link #maxPacketSize} with {@code auto} resolved. */
     public long packetLimit() {
         return maxPacketSize == 0 ? MemoryBudget.OF_PROCESS.defaultPacketBytes() : maxPacketSize;
+    }
+
+    /** {@link #unsubscribeDelay}; empty for {@code auto}. */
+    public Optional<Duration> fixedUnsubscribeDelay() {
+        return unsubscribeDelay.isNegative() ? Optional.empty() : Optional.of(unsubscribeDelay);
     }
 
     /** The key of its section in the configuration. */
@@ -273,6 +283,7 @@ public record BrokerSettings(
                 subscribeQos,
                 retainHandling,
                 watchDrops,
+                unsubscribeDelay,
                 shadowsLocal,
                 certificates);
     }

@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks an integer setting that also accepts {@code auto}, which binds to 0. */
+/** Marks a setting that also accepts {@code auto}. It binds to 0 for an integer, and to a negative duration. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)
 public @interface Auto {}

@@ -17,7 +17,8 @@ import org.slf4j.event.Level;
 /**
  * Decides when a session has received the backlog that its broker held. MQTT does not mark the end of a backlog, so
  * that takes a broker that responds but sends nothing or, with steady traffic, a long time of reading. The time of
- * reading adds up over connections. Belongs to the session's loop.
+ * reading adds up over connections. Before an UNSUBSCRIBE, {@code unsubscribe_delay} can replace that estimate. Belongs
+ * to the session's loop.
  */
 public final class CatchUp {
 
@@ -60,6 +61,12 @@ public final class CatchUp {
     /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
     private boolean expectsShortBacklog;
 
+    /** Null to estimate the end of the backlog. */
+    private @Nullable Duration fixedDelay;
+
+    /** The round whose UNSUBSCRIBE is waiting, if any. */
+    private @Nullable Round waiting;
+
     private long lastArrivals;
     private long arrivedBefore = Long.MAX_VALUE;
     private int interruptedSeconds;
@@ -80,6 +87,7 @@ public final class CatchUp {
         this.context = context;
         this.intake = intake;
         loop = context.runtime().loop();
+        fixedDelay = subscription.source().fixedUnsubscribeDelay().orElse(null);
         pause = new PauseWatch(loop, context.createdNanos());
 
         expectsShortBacklog = subscription.source().isLocal() && context.move().isFromReload();
@@ -107,7 +115,7 @@ public final class CatchUp {
 
     /** The same for filters that the session's new ones may overlap. A slow link may not carry the doubled traffic. */
     void beforeReplacing(Round round, TopicFilters earlier, Runnable done) {
-        if (duplicates == null && !subscription.source().isLocal()) {
+        if (duplicates == null && fixedDelay == null && !subscription.source().isLocal()) {
             duplicates = new OverlapDuplicates(earlier, subscription.wanted().filter());
         }
         intake.watchFor(duplicates);
@@ -118,21 +126,75 @@ public final class CatchUp {
     }
 
     private boolean hasNothingToLose(Round round) {
-        return !round.connack().sessionPresent()
-                || context.store().keepsBacklog(subscription.source().server());
+        boolean keepsBacklog = fixedDelay == null
+                ? context.store().keepsBacklog(subscription.source().server())
+                : fixedDelay.isZero();
+        return keepsBacklog || !round.connack().sessionPresent();
+    }
+
+    boolean isWaitingIn(Round round) {
+        return round.equals(waiting);
+    }
+
+    /** Whether the wait lasts for {@code unsubscribe_delay}, however soon the backlog ends. */
+    boolean isFixed() {
+        return fixedDelay != null && !fixedDelay.isZero();
+    }
+
+    /** Ends the wait with the backlog instead, because another session cannot connect meanwhile. */
+    void ignoreFixedDelay() {
+        if (isFixed()) {
+            fixedDelay = null;
+        }
     }
 
     private void sampleEachSecond(Round round, Runnable done) {
         if (!context.move().awaited().isEmpty()) {
             restart();
-        } else if (hasNothingToLose(round) || sample(round.connection())) {
+        } else if (hasNothingToLose(round) || isOver(round.connection())) {
+            waiting = null;
             done.run();
             return;
-        } else if (!probing && intake.isIdle()) {
+        } else if (!probing && intake.isIdle() && !(isFixed() && isTakingLong())) {
             probing = true;
             probe(round, intake.arrivals(), PINGS_PER_PROBE);
         }
+        waiting = round;
         round.schedule(SECOND, () -> sampleEachSecond(round, done));
+    }
+
+    private boolean isOver(SubscribingConnection connection) {
+        Duration delay = fixedDelay;
+        if (delay == null) {
+            return sample(connection);
+        }
+        if (canRead(connection)) {
+            readingSeconds++;
+            lightSeconds++;
+        }
+        // The first sample covers less than a second.
+        return Duration.ofSeconds(readingSeconds - 1L).compareTo(delay) >= 0;
+    }
+
+    /** Whether the last second had neither a wait for the disk, nor a broker that does not respond. */
+    private boolean canRead(SubscribingConnection connection) {
+        long arrived = intake.arrivals() - lastArrivals;
+        lastArrivals += arrived;
+        if (context.budget().isShut() || intake.isHolding()) {
+            return false;
+        }
+        if (arrived > 0 || !intake.isIdle()) {
+            quietSeconds = 0;
+            return arrived > 0 || deliversToOtherBridges(connection);
+        }
+        if (staysSilent(connection)) {
+            quietSeconds = 0;
+        }
+        return !isStalled();
+    }
+
+    private boolean isStalled() {
+        return quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0;
     }
 
     /** A probe is empty if the broker has all acknowledgements, and answers the pings without sending a message. */
@@ -142,7 +204,9 @@ public final class CatchUp {
         } else if (pingsLeft == 0) {
             probing = false;
             // NATS can slow to a trickle after its first window, so that empty probes show nothing.
-            hadLongBacklog |= emptyProbes == 0 && arrivalsBefore >= BacklogDelivery.WINDOW;
+            hadLongBacklog |= delivery() == BacklogDelivery.WINDOWED
+                    && emptyProbes == 0
+                    && arrivalsBefore >= BacklogDelivery.WINDOW;
             emptyProbes++;
         } else {
             AtomicBoolean answered = new AtomicBoolean();
@@ -215,10 +279,10 @@ public final class CatchUp {
         }
         arrivedBefore = arrived;
         if (arrived == 0 && intake.isIdle()) {
-            return staysSilent(connection) && !(pauses && pause.mayExplainSilence(keptUp));
+            return staysSilent(connection) && !(pauses && pause.mayExplainSilence());
         }
         countReading(arrived, heavy, connection);
-        return hasReadLongEnough(pauses && !keptUp && pause.mayHideInTraffic());
+        return hasReadLongEnough(pauses && pause.mayHideInTraffic());
     }
 
     private void watchForWindow(SubscribingConnection connection, long arrived, boolean heavy) {
@@ -254,7 +318,7 @@ public final class CatchUp {
     /** Short gaps belong to steady traffic. A stall, or waiting for the disk, is no progress. */
     private void countReading(long arrived, boolean heavy, SubscribingConnection connection) {
         int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
-        boolean stalled = quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0;
+        boolean stalled = isStalled();
         quietSeconds = 0;
         if (stalled) {
             expectsShortBacklog = false;
@@ -295,7 +359,9 @@ public final class CatchUp {
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
         boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
-        boolean mayEnd = (keepsUp || mayOverflow) && !mayBePaused;
+        // On a busy link, the duplicates of a whole pause would lose more than the few messages of a reload.
+        boolean awaitsPause = mayBePaused && !(keptUp && mayOverflow && !oftenEmpty);
+        boolean mayEnd = (keepsUp || mayOverflow) && !awaitsPause;
         if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
             return false;
         }

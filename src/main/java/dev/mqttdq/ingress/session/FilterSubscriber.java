@@ -100,6 +100,11 @@ final class FilterSubscriber {
         requestNext(round, earlier, true);
     }
 
+    /** The wait before the earlier filters are unsubscribed. */
+    CatchUp catchUp() {
+        return catchUp;
+    }
+
     /** Forgets the requests of a round that has ended. */
     void reset() {
         checks.resumeEnded();

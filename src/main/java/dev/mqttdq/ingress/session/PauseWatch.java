@@ -104,8 +104,8 @@ final class PauseWatch {
     }
 
     /** Waiting in silence causes no duplicates, so any messages count as a window here, whatever their pace. */
-    boolean mayExplainSilence(boolean keptUp) {
-        return secondsSinceWindow < PAUSE_SECONDS || (!keptUp && windowWasFull());
+    boolean mayExplainSilence() {
+        return secondsSinceWindow < PAUSE_SECONDS || windowWasFull();
     }
 
     private boolean windowWasFull() {

@@ -136,6 +136,9 @@ public final class SessionHandover {
     public void check() {
         session.check();
         draining().ifPresent(SourceSession::check);
+        boolean catchingUp = session.isCatchingUp()
+                || draining().filter(SourceSession::isCatchingUp).isPresent();
+        context.monitor().unsubscribePending(subscription.source(), catchingUp);
     }
 
     public SourceSession session() {
@@ -252,6 +255,9 @@ public final class SessionHandover {
         IngressState state = old.state();
         boolean ended = state.presence() == Presence.LEFT;
         countFailures(old);
+        if (phase == Phase.DRAINING_OLD_ALONE) {
+            old.catchUp().ignoreFixedDelay();
+        }
         previousServes = previousCoversAll && old.catchUp().isTakingLong();
         if (leaving && !retiring) {
             old.skipCatchUp();
@@ -285,11 +291,11 @@ public final class SessionHandover {
 
     /** Messages that only the current session receives must not wait until its queue at the broker overflows. */
     private boolean mayOvertake(CatchUp backlog) {
-        if (backlog.isNearlyOver() || (intake.isHolding() && backlog.isLikely())) {
+        if (backlog.isNearlyOver() || ((intake.isHolding() || backlog.isFixed()) && backlog.isLikely())) {
             return true;
         }
         boolean mayOverflow = intake.isHolding() && backlog.isOutpacedBy(intake.arrivals());
-        return !previousCoversAll && (backlog.isTakingLong() || mayOverflow);
+        return (!previousCoversAll || backlog.isFixed()) && (backlog.isTakingLong() || mayOverflow);
     }
 
     private boolean allowsOneConnection() {

@@ -235,6 +235,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         return drain.catchUp();
     }
 
+    /** Whether it is connected, and keeps an old subscription for its backlog. */
+    boolean isCatchingUp() {
+        return round != null
+                && (subscriber.catchUp().isWaitingIn(round) || drain.catchUp().isWaitingIn(round));
+    }
+
     /** Disconnects until the next {@link #start}. */
     void pause() {
         stop();

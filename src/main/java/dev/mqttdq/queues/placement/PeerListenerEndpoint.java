@@ -59,6 +59,7 @@ public record PeerListenerEndpoint(ServerAddress address, List<String> certifica
                 Qos.AT_LEAST_ONCE,
                 2,
                 false,
+                Duration.ZERO,
                 null,
                 certificates);
     }

@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.session.monitor;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Labelled;
@@ -16,6 +17,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.format.annotation.DurationFormat.Style;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
 /** Logs, counts and keeps the {@link SourceWarning}s of one bridge or queue. Thread-safe. */
 public final class SourceMonitor {
@@ -46,6 +49,7 @@ public final class SourceMonitor {
         SESSION_EXPIRY_REDUCED(false),
         SPARKPLUG_REORDERED(false),
         BROKER_BACKLOG(true),
+        UNSUBSCRIBE_PENDING(false),
         LEGACY_PROTOCOL(false),
         LOSS_UNOBSERVABLE(false);
 
@@ -234,6 +238,23 @@ public final class SourceMonitor {
                     "this bridge keeps receiving its former topics until they are subscribed by " + names,
                     "Fix the problem that the status of " + names + " reports");
         }
+    }
+
+    /** Shows or clears the wait for the backlog of an old subscription. It is normal after an edit. */
+    public void unsubscribePending(BrokerSettings source, boolean pending) {
+        if (!pending) {
+            clear(Kind.UNSUBSCRIBE_PENDING);
+            return;
+        }
+        String delay = source.fixedUnsubscribeDelay()
+                .map(fixed -> DurationFormatterUtils.print(fixed, Style.COMPOSITE))
+                .orElse("auto");
+        show(
+                Kind.UNSUBSCRIBE_PENDING,
+                false,
+                "the subscription from before an edit is kept so that its backlog arrives, and new messages can be duplicated ("
+                        + source.key() + ".unsubscribe_delay = " + delay + ")",
+                "No action is needed. Set that delay to 0 only if the broker keeps a backlog after UNSUBSCRIBE, as mosquitto does, and EMQX without durable sessions");
     }
 
     /** Does not degrade the status, because the bridge keeps its guarantees. */
