@@ -19,6 +19,7 @@ import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.GroupView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.response.queue.QueueProblem;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.Javadoc;
@@ -71,6 +72,7 @@ class ApiDocumentsTest {
             Map.entry(ConnectorSnapshot.class, "ConnectorDetail"),
             Map.entry(QueueStats.class, "QueueStats"),
             Map.entry(QueueFinding.class, "QueueFinding"),
+            Map.entry(QueueProblem.class, "QueueProblem"),
             Map.entry(QueueGroups.Group.class, "QueueGroup"),
             Map.entry(GroupView.class, "GroupView"),
             Map.entry(GroupView.Outcome.class, "Outcome"),
@@ -172,7 +174,7 @@ class ApiDocumentsTest {
                 .anyMatch(component -> component.getName().equals(name));
         String description = isComponent ? Javadoc.ofComponent(type, name) : Javadoc.ofMethod(type, name);
         if (!description.isEmpty()) {
-            field.put("description", description.replaceAll("\\.$|\\{@code |(?<=\\w)}", ""));
+            field.put("description", description.replaceAll("\\.$|\\{@code ((?:[^{}]|\\{\\w+})*)}", "$1"));
         }
     }
 

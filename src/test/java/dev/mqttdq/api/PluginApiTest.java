@@ -26,6 +26,9 @@ class PluginApiTest {
     @Autowired
     private FakeConfiguration configuration;
 
+    @Autowired
+    private FakeQueues queues;
+
     @LocalServerPort
     private int port;
 
@@ -35,6 +38,7 @@ class PluginApiTest {
     void noBridges() {
         bridges.are();
         configuration.isFine();
+        queues.startAnew();
         http = new Http(port);
     }
 

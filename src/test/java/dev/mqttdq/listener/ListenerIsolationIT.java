@@ -263,6 +263,27 @@ class ListenerIsolationIT {
     }
 
     @Test
+    void aRefusedClientIsAWarningAtTheDestinationsOfItsTopic() {
+        start("""
+                queues.declare.matching { source = listener, topic_filter = "secret/#" }
+                queues.declare.unrelated { source = listener, topic_filter = "jobs/#" }
+                """);
+        awaitStatus("Status: ok");
+
+        connect(MqttVersion.MQTT_3_1_1, "stuck").publish("secret/1", "x", 1, 1);
+
+        awaitStatus("degraded", "refused a message for secret/1");
+        assertThat(severities("matching")).containsExactly("warning");
+        assertThat(severities("unrelated")).isEmpty();
+        assertThat(service.bridge("up").path("status").asString()).isEqualTo("ok");
+    }
+
+    private List<String> severities(String queue) {
+        return ServiceProcess.parse(service.queues().send("GET", "/queue/" + queue, ""))
+                .findValuesAsString("severity");
+    }
+
+    @Test
     void theStatusListsOnlyTheOrphansThatHoldMessages() {
         String bridge = "bridges.%1$s { source = listener, remote = cloud, filter_topic = %1$s, remote_topic = x }\n";
         start(bridge.formatted("filled") + bridge.formatted("unused"));

@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.StatusResponse;
 import dev.mqttdq.response.queue.GroupView;
+import dev.mqttdq.response.queue.QueueProblem;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
@@ -120,6 +122,22 @@ class DeviceSupportIT {
         await().untilAsserted(() -> assertThat(view(node, "commands", id).outcomes())
                 .extracting(GroupView.Outcome::outcome)
                 .containsExactly("deleted", "deleted", "acknowledged"));
+    }
+
+    @Test
+    void theStatusOfEachInstanceListsACriticalQueueFirst() {
+        nodes.get(0).queues().send("POST", "/queue/history/pause", "");
+        try {
+            await().untilAsserted(() -> assertThat(nodes).allSatisfy(node -> {
+                StatusResponse status = Responses.read(node.process().json("/status"), StatusResponse.class);
+                assertThat(status.status()).isEqualTo("ok");
+                assertThat(status.queueProblems())
+                        .startsWith(new QueueProblem(
+                                "history", "critical", "paused: messages are stored but not delivered"));
+            }));
+        } finally {
+            nodes.get(0).queues().send("POST", "/queue/history/resume", "");
+        }
     }
 
     @Test

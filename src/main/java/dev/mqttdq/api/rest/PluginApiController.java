@@ -15,6 +15,7 @@ import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.response.ClusterStatus;
 import dev.mqttdq.response.StatusResponse;
+import dev.mqttdq.response.queue.QueueProblem;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -74,11 +75,13 @@ class PluginApiController {
     private final ClusterViews views;
     private final ConfigurationStates configurations;
     private final LocalNode node;
+    private final QueueRouting queues;
 
-    PluginApiController(ClusterViews views, ConfigurationStates configurations, LocalNode node) {
+    PluginApiController(ClusterViews views, ConfigurationStates configurations, LocalNode node, QueueRouting queues) {
         this.views = views;
         this.configurations = configurations;
         this.node = node;
+        this.queues = queues;
     }
 
     @GetMapping("/stats")
@@ -156,7 +159,15 @@ class PluginApiController {
                 rejected ? "rejected" : null,
                 rejected ? PluginApi.problems(configuration.lastReload()) : List.of(),
                 Stream.concat(configuration.warnings().stream(), ofPeers.stream())
-                        .toList()));
+                        .toList(),
+                QueueProblem.mostSerious(Stream.concat(
+                        ownQueueProblems().stream(),
+                        view.responded().stream().flatMap(peer -> peer.queueProblems().stream())))));
+    }
+
+    private List<QueueProblem> ownQueueProblems() {
+        return QueueProblem.mostSerious(queues.own().stream()
+                .flatMap(queue -> QueueProblem.of(queue.definition().name(), queue.stats()).stream()));
     }
 
     @GetMapping("/metrics")
@@ -170,6 +181,6 @@ class PluginApiController {
     /** The bridges of this node only. */
     @GetMapping("/node")
     ResponseEntity<byte[]> node() {
-        return PluginApi.json(NodeCodec.write(node.view().withProblems(configurations.problems())));
+        return PluginApi.json(NodeCodec.write(node.view().withProblems(configurations.problems(), ownQueueProblems())));
     }
 }

@@ -52,6 +52,7 @@ public final class LocalNode implements ClusterViews {
                 bridges.get(),
                 replica,
                 engine.stream().flatMap(LocalNode::problems).toList(),
+                List.of(),
                 List.of());
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.response.queue.QueueProblem;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param replica its state in a StatefulSet; null elsewhere and from older releases
  * @param engineProblems the problems of its storage engine
  * @param problems its other warnings that prevent the status ok; only peers get them
+ * @param queueProblems of the queues that it owns; only peers get them
  */
 public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) String node,
@@ -29,10 +31,11 @@ public record NodeView(
         ReplicaState replica,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> engineProblems,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<QueueProblem> queueProblems) {
 
     public NodeView(String node, String instance, long uptimeSeconds, List<BridgeSnapshot> bridges) {
-        this(node, instance, uptimeSeconds, bridges, null, List.of(), List.of());
+        this(node, instance, uptimeSeconds, bridges, null, List.of(), List.of(), List.of());
     }
 
     public NodeView {
@@ -47,10 +50,11 @@ public record NodeView(
                 Stream.concat(bridges.stream(), more.stream()).toList(),
                 replica,
                 engineProblems,
-                problems);
+                problems,
+                queueProblems);
     }
 
-    public NodeView withProblems(List<String> own) {
-        return new NodeView(node, instance, uptimeSeconds, bridges, replica, engineProblems, own);
+    public NodeView withProblems(List<String> own, List<QueueProblem> ofQueues) {
+        return new NodeView(node, instance, uptimeSeconds, bridges, replica, engineProblems, own, ofQueues);
     }
 }
