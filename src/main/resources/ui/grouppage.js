@@ -12,11 +12,14 @@ import {useLive} from './live.js';
  *     detail?: string}} Message
  * @typedef {{id: string, attempts: number, clientid?: string, inflight_ms: number}} Delivery
  * @typedef {{outcome: string, id: string, topic: string, stored_at: string, settled_at: string, deliveries: number, clientid?: string,
- *     payload?: string}} Outcome
+ *     payload?: string, username?: string, reason_code?: number, correlation_data?: string}} Outcome
+ * @typedef {{at: string, action: string, username?: string, clientid?: string, topic?: string, reason: string}} Refusal
+ * @typedef {{has_account: boolean, last_login?: string, last_disconnect?: string, refusals: Refusal[]}} Activity
  * @typedef {{clientid: string, username?: string, address: string, node: string, since: string, subscriptions: string[]}} Client
  * @typedef {{group: string, topic_filter: string, backlog: number, consumers: number, messages: Message[], deliveries: Delivery[],
  *     dead_letters: Message[], dead_letter_queue?: string, forwarded_dead_letters: Message[], outcome_queue?: string,
- *     outcomes: Outcome[], connections: Client[], warnings: string[]}} View
+ *     outcomes: Outcome[], connections: Client[], warnings: string[], queue_problem?: string, device?: string,
+ *     activity?: Activity}} View
  * @typedef {{view: View, place: string, act: Act}} PartProps
  */
 
@@ -32,6 +35,7 @@ export function GroupPage({queue, group, act}) {
     await refresh();
   };
   const name = view?.group ?? group;
+  const refusal = view?.activity?.refusals.find(one => isCurrent(one, view.activity));
   const tone = view?.consumers ? 'ok' : 'disabled';
   const parts = {view, place: api.messagesOf.queue(queue.name), act: change};
   return html`
@@ -39,7 +43,7 @@ export function GroupPage({queue, group, act}) {
       <a href="#/queues">Queues</a> <span aria-hidden="true">/</span> <a href=${addressOf.queue(queue.name)}>${queue.name}</a>
       ${' '}<span aria-hidden="true">/</span> <span aria-current="page">${name}</span>
     </nav>
-    <section class=${`card head ${tone}`}>
+    <section class=${`card head ${refusal ? 'partial' : tone}`}>
       <div class="title">
         <h1 tabindex="-1">${name}</h1>
         ${view && html`
@@ -48,13 +52,36 @@ export function GroupPage({queue, group, act}) {
           <${SendButton} queue=${queue} group=${name} act=${change} />`}
       </div>
       ${error && html`<p class="reason error" role="alert">${error.message}</p>`}
-      ${queue.paused && html`<p class="reason partial">The queue is paused, so nothing is delivered.</p>`}
+      ${refusal && html`<${RefusalAdvice} refusal=${refusal} view=${view} queue=${queue.name} />`}
+      ${view?.queue_problem && html`<p class="reason partial">Problem of the queue: ${view.queue_problem}</p>`}
       ${view?.warnings.map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
     </section>
-    ${view && [Connection, Backlog, DeadLetters, Outcomes].map(part => html`<${part} ...${parts} />`)}`;
+    ${view && [Connection, Refusals, Backlog, DeadLetters, Outcomes].map(part => html`<${part} ...${parts} />`)}`;
 }
 
-/** @param {{title: string, note?: unknown, empty: string, action?: unknown, rows: unknown[]}} props */
+/**
+ * A later login may have come with a correction.
+ *
+ * @param {Refusal} refusal
+ * @param {Activity} activity
+ */
+const isCurrent = ({at}, {last_login: login}) => !login || new Date(at) >= new Date(login);
+
+/** @param {{refusal: Refusal, view: View, queue: string}} props */
+function RefusalAdvice({refusal: {action, username, topic, reason}, view, queue}) {
+  const form = html`<a href="#/config/listener">users and rules</a>`;
+  if (action === 'login') {
+    const lacksAccount = username === view.device && !view.activity.has_account;
+    return html`<p class="reason partial">The last login was refused: ${reason}. ${lacksAccount && `No password is set for ${username}. `}
+      Compare the device's credentials with the ${form}.</p>`;
+  }
+  return action === 'subscribe'
+    ? html`<p class="reason partial">The subscription to <code>${topic}</code> was refused: ${reason}.${' '}
+        The <a href=${addressOf.queue(queue)}>queue's page</a> shows the filter and any missing rule.</p>`
+    : html`<p class="reason partial">A message for <code>${topic}</code> was refused: ${reason}. Check the topic, and the ${form}.</p>`;
+}
+
+/** @param {{title: string, note?: unknown, empty?: string, action?: unknown, rows: unknown[]}} props */
 function Part({title, note, empty, action, rows}) {
   return html`
     <section class="card settings group-part" aria-label=${title}>
@@ -91,10 +118,23 @@ function Connection({view, act}) {
   const rows = view.connections.map(client => html`
     <${Row} key=${client.address} state="connected" tone="ok" subject=${client.clientid}
             facts=${[`since ${moment(client.since, true)}`, client.username && `user ${client.username}`,
-              `from ${client.address} to ${client.node}`, ...client.subscriptions]}>
+              `from ${client.address} to ${client.node}`, ...client.subscriptions, client.subscriptions.length === 0 && 'no subscription']}>
       <${DisconnectButton} client=${client} act=${act} />
     <//>`);
-  return html`<${Part} title="Connection" rows=${rows} empty="No connected client has a subscription that names this group." />`;
+  const last = view.activity?.last_disconnect ?? view.activity?.last_login;
+  const note = view.activity && rows.length === 0
+    && (last ? `last connected ${moment(last, true)}` : `no login of ${view.device} is on record since the service started`);
+  return html`<${Part} title="Connection" note=${note} rows=${rows} empty="No connected client has a subscription that names this group." />`;
+}
+
+/** @param {PartProps} props */
+function Refusals({view: {activity}}) {
+  const rows = (activity?.refusals ?? []).map(one => html`
+    <${Row} key=${`${one.action} ${one.at}`} state=${one.action} tone=${isCurrent(one, activity) ? 'error' : 'disabled'}
+            subject=${one.topic ?? one.username ?? one.clientid}
+            facts=${[one.reason, moment(one.at, true), !isCurrent(one, activity) && 'before the last login',
+              one.username && `user ${one.username}`, one.clientid && `client ${one.clientid}`]} />`);
+  return rows.length > 0 && html`<${Part} title="Refusals" note="the latest of each kind" rows=${rows} />`;
 }
 
 /** @param {PartProps} props */
@@ -141,6 +181,9 @@ function DeadLetters({view, place, act}) {
   return html`<${Part} title="Dead letters" rows=${[...own, ...forwarded]} action=${clear} empty="None found." />`;
 }
 
+/** @param {string} base64 */
+const readable = base64 => /^[ -~]*$/.test(atob(base64)) ? atob(base64) : `base64:${base64}`;
+
 /** @param {PartProps} props */
 function Outcomes({view}) {
   if (!view.outcome_queue) {
@@ -150,7 +193,9 @@ function Outcomes({view}) {
     <${Row} key=${`${one.id} ${one.stored_at}`} state=${words(one.outcome)} tone=${one.outcome === 'acknowledged' ? 'ok' : 'error'}
             subject=${one.topic} payload=${one.payload}
             facts=${[`stored ${moment(one.stored_at, true)}`, `settled ${moment(one.settled_at, true)}`,
-              one.deliveries > 0 && some(one.deliveries, 'attempt'), one.clientid && `client ${one.clientid}`]} />`);
+              one.deliveries > 0 && some(one.deliveries, 'attempt'), one.clientid && `client ${one.clientid}`,
+              one.username && `user ${one.username}`, one.reason_code && `reason code ${one.reason_code}`,
+              one.correlation_data && `correlation data ${readable(one.correlation_data)}`]} />`);
   const source = html`newest first, from <a href=${addressOf.queue(view.outcome_queue)}>${view.outcome_queue}</a>`;
   return html`<${Part} title="Outcomes" note=${source} rows=${rows} empty="None found. A record is gone once it has been consumed." />`;
 }

@@ -6,11 +6,14 @@ import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.GroupView;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +61,12 @@ final class GroupCommand implements Runnable {
         terminal.out()
                 .println(Terminal.printable("Group: " + view.group() + ". Backlog: " + view.backlog() + ". Consumers: "
                         + view.consumers() + "."));
+        if (view.queueProblem() != null) {
+            terminal.out().println(Terminal.printable("Problem of the queue: " + view.queueProblem()));
+        }
+        if (view.activity() != null) {
+            printActivity(view.activity());
+        }
         section(
                 "Connections",
                 List.of("CLIENT", "USER", "ADDRESS", "NODE", "SINCE"),
@@ -83,7 +92,16 @@ final class GroupCommand implements Runnable {
         } else {
             section(
                     "Outcomes",
-                    List.of("SETTLED", "TOPIC", "PAYLOAD", "OUTCOME", "DELIVERIES", "CLIENT"),
+                    List.of(
+                            "SETTLED",
+                            "TOPIC",
+                            "PAYLOAD",
+                            "OUTCOME",
+                            "DELIVERIES",
+                            "CLIENT",
+                            "USER",
+                            "CODE",
+                            "CORRELATION"),
                     view.outcomes(),
                     outcome -> Formats.cells(
                             time(outcome.settledAt()),
@@ -91,8 +109,39 @@ final class GroupCommand implements Runnable {
                             shortened(outcome.payload()),
                             outcome.outcome(),
                             outcome.deliveries(),
-                            outcome.clientid()));
+                            outcome.clientid(),
+                            outcome.username(),
+                            outcome.reasonCode(),
+                            correlation(outcome.correlationData())));
         }
+    }
+
+    private void printActivity(ClientActivity activity) {
+        Instant login = activity.lastLogin();
+        Instant disconnect = activity.lastDisconnect();
+        terminal.out()
+                .println("Last login: " + (login == null ? "none on record" : time(login))
+                        + (disconnect == null ? "" : ". Last disconnect: " + time(disconnect)) + ".");
+        section(
+                "Refusals",
+                List.of("TIME", "ACTION", "USER", "CLIENT", "TOPIC", "REASON"),
+                activity.refusals(),
+                refusal -> Formats.cells(
+                        time(refusal.at()),
+                        refusal.action(),
+                        refusal.username(),
+                        refusal.clientid(),
+                        refusal.topic(),
+                        refusal.reason()));
+    }
+
+    /** As text if it is printable ASCII. */
+    private static String correlation(@Nullable String base64) {
+        if (base64 == null) {
+            return Formats.NONE;
+        }
+        String text = new String(Base64.getDecoder().decode(base64), StandardCharsets.ISO_8859_1);
+        return shortened(text.matches("\\p{Print}*") ? text : "base64:" + base64);
     }
 
     private <T> void section(String title, List<String> columns, List<T> items, Function<T, List<String>> row) {

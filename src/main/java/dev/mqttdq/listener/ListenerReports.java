@@ -1,5 +1,7 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.listener.publish.ClientHistory;
 import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -38,6 +41,7 @@ final class ListenerReports {
     private final Counter refusedSubscriptions;
     private final Counter violations;
     private final Counter resendRequests;
+    private final ClientHistory history = new ClientHistory(MemoryBudget.OF_PROCESS, InstantSource.system());
     private final Map<String, ListenerView.RefusedLogin> recentLogins = new LinkedHashMap<>();
     private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
@@ -75,6 +79,10 @@ final class ListenerReports {
         return warnings.computeIfAbsent(line, first -> new RepeatedWarning(nanoTime));
     }
 
+    ClientHistory history() {
+        return history;
+    }
+
     void refusedConnection(String event) {
         refusedConnections.increment();
         repeated("limit").warn(suppressed -> log.warn("Listener: {}{}", event, RepeatedWarning.suppressed(suppressed)));
@@ -88,18 +96,24 @@ final class ListenerReports {
     /**
      * @param username null if it is absent or unknown
      */
-    void refusedLogin(@Nullable String username, InetSocketAddress from, Refusal refusal, String reason, Instant at) {
+    void refusedLogin(
+            @Nullable String username,
+            @Nullable String clientId,
+            InetSocketAddress from,
+            Refusal refusal,
+            String reason,
+            Instant at) {
         // An alert takes this counter for a sign of wrong credentials.
         if (refusal != Refusal.SHUTTING_DOWN && refusal != Refusal.DRAINING_OR_IN_STANDBY) {
             refusedLogins.increment();
         }
-        listRefusedLogin(username, from, reason, at);
+        listRefusedLogin(username, clientId, from, reason, at);
         warn("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
     }
 
     /** A connected client has lost its authentication. */
     void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
-        listRefusedLogin(client.username(), from, reason, at);
+        listRefusedLogin(client.username(), client.clientId(), from, reason, at);
         warn("disconnected %s: %s", client, reason);
     }
 
@@ -107,7 +121,9 @@ final class ListenerReports {
      * Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no
      * others.
      */
-    synchronized void listRefusedLogin(@Nullable String username, InetSocketAddress from, String reason, Instant at) {
+    synchronized void listRefusedLogin(
+            @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason, Instant at) {
+        history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason);
         String user = username == null ? null : Printable.of(username);
         String address = from.getAddress().getHostAddress();
         String key = address + " " + reason + " " + user;
@@ -129,6 +145,7 @@ final class ListenerReports {
 
     void refusedSubscription(ClientName client, String topic, String reason) {
         refusedSubscriptions.increment();
+        history.refused(ClientHistory.Action.SUBSCRIBE, client.username(), client.clientId(), topic, reason);
         warn("%s cannot subscribe to %s: %s", client, topic, reason);
     }
 

@@ -57,6 +57,9 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     private @Nullable Future<?> deadline;
     private @Nullable CompletableFuture<Outcome> check;
 
+    /** Null until the CONNECT is read. */
+    private @Nullable String requestedClientId;
+
     private boolean over;
 
     /** @param timeout for the TLS handshake and the CONNECT */
@@ -158,6 +161,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void login(ConnectRequest request, int bytes) {
+        requestedClientId = request.clientId();
         Optional<Refusal> problem =
                 request.problem(context.limits(), context.access().get().takesPublishes());
         String username = request.username();
@@ -246,6 +250,10 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             refuse(refusal, username, request.mqtt5());
             return;
         }
+        if (!name.isInstance()) {
+            Runnable closed = context.reports().history().loggedIn(username, request.clientId());
+            channel.closeFuture().addListener(any -> closed.run());
+        }
         Session session = context.sessions().takeOver(name, request.clientId().isEmpty(), context);
         channel.writeAndFlush(accepted(request, clientId, session.begin(request)));
         // Detect a client that sends nothing for 1.5 times its keep-alive (3.1.2.10), or reads nothing. The handler
@@ -304,7 +312,12 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         framer.discard();
         context.reports()
                 .refusedLogin(
-                        username, address, refusal, reason, context.clock().instant());
+                        username,
+                        requestedClientId,
+                        address,
+                        refusal,
+                        reason,
+                        context.clock().instant());
         MqttConnectReturnCode code = refusal.code(mqtt5);
         if (code == null) {
             channel.close();
@@ -321,7 +334,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             over = true;
             context.reports().violation(address, why);
             context.reports()
-                    .listRefusedLogin(null, address, why, context.clock().instant());
+                    .listRefusedLogin(null, null, address, why, context.clock().instant());
             channel.close();
         }
     }
@@ -333,6 +346,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
                     .ifPresent(reason -> context.reports()
                             .listRefusedLogin(
                                     ClientErrors.certificateName(cause),
+                                    null,
                                     address,
                                     reason,
                                     context.clock().instant()));

@@ -26,6 +26,7 @@ import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import dev.mqttdq.response.ListenerView;
+import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.startup.DataPath;
 import dev.mqttdq.startup.Phases;
 import io.micrometer.core.instrument.Gauge;
@@ -239,6 +240,11 @@ public final class QueueListener
                 .filter(one -> !ClientName.isInstance(one.username()))
                 .filter(wanted)
                 .toList();
+    }
+
+    /** @param name a user name or a client ID */
+    public ClientActivity activityOf(String name) {
+        return context.reports().history().of(name, access.password(name) != null);
     }
 
     /** Closes a client's connection; false if it is not connected, or is a peer. Blocks briefly. */

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.key.Publisher;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
+import dev.mqttdq.listener.publish.ClientHistory;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.PublishBudget;
@@ -332,6 +333,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         context.clients().refusedPublish(name.toString(), name.username(), topic, exact, closes);
         ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
         refused(topic, refusal.reason());
+        context.reports()
+                .history()
+                .refused(ClientHistory.Action.PUBLISH, name.username(), name.clientId(), topic, exact.reason());
     }
 
     /** A deny rule for a topic does not ask for a client that is stuck reconnecting. */

@@ -14,6 +14,7 @@ import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.GroupView;
@@ -78,6 +79,8 @@ class ApiDocumentsTest {
             Map.entry(GroupView.Outcome.class, "Outcome"),
             Map.entry(DeliveryView.class, "Delivery"),
             Map.entry(ClientList.class, "ClientList"),
+            Map.entry(ClientActivity.class, "ClientActivity"),
+            Map.entry(ClientActivity.Refused.class, "ClientRefusal"),
             Map.entry(ClientList.Client.class, "Client"),
             Map.entry(FailedNode.class, "FailedNode"),
             Map.entry(BatchStats.class, "BatchStats"),

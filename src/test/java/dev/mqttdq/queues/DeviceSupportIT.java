@@ -129,6 +129,7 @@ class DeviceSupportIT {
         nodes.get(0).queues().send("POST", "/queue/history/pause", "");
         try {
             await().untilAsserted(() -> assertThat(nodes).allSatisfy(node -> {
+                assertThat(cli(node, 0, "queues", "group", "history", "a")).contains("Problem of the queue: paused");
                 StatusResponse status = Responses.read(node.process().json("/status"), StatusResponse.class);
                 assertThat(status.status()).isEqualTo("ok");
                 assertThat(status.queueProblems())
@@ -138,6 +139,40 @@ class DeviceSupportIT {
         } finally {
             nodes.get(0).queues().send("POST", "/queue/history/resume", "");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void showsTheRefusalsAndTheLastConnectionAtTheOtherInstance(int asked) {
+        QueueNode node = nodes.get(asked);
+        int port = nodes.get(1 - asked).awaitListener();
+        String id = "refused-" + asked;
+        assertThat(cli(node, 0, "queues", "group", "commands", id)).contains("Nothing is known of " + id);
+
+        try (WireClient wrong = WireClient.open(port)) {
+            wrong.connect(connect -> connect.clientId("x").username(id).password(new byte[1]));
+        }
+        try (WireClient device = WireClient.mqtt5(port, id)) {
+            device.subscribe("typo/" + id);
+            assertThat(view(node, "commands", id).connections())
+                    .extracting("clientid")
+                    .containsExactly(id);
+        }
+
+        await().untilAsserted(() -> assertThat(cli(node, 0, "queues", "group", "commands", id))
+                .containsPattern("login +" + id + " .*bad credentials")
+                .containsPattern("subscribe .* typo/" + id)
+                .contains("Last disconnect: 2")
+                .doesNotContain("Nothing is known"));
+    }
+
+    @Test
+    void anOutcomeShowsItsCorrelationData() {
+        send("{'topic': 'd/job/cmd', 'payload': '', 'properties': {'correlation_data': 'am9iLTc='}}");
+        cli(nodes.get(0), 0, "messages", "delete", "commands", "--topic=d/job/cmd");
+
+        await().untilAsserted(() -> assertThat(cli(nodes.get(1), 0, "queues", "group", "commands", "job"))
+                .containsPattern("deleted .* job-7"));
     }
 
     @Test

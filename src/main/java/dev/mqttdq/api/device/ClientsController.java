@@ -10,6 +10,7 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.ClientList.Client;
 import jakarta.servlet.http.HttpServletRequest;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -54,15 +56,26 @@ class ClientsController {
     ResponseEntity<ClientList> list(
             @RequestParam(required = false) @Nullable String clientid,
             @RequestParam(required = false) @Nullable String group,
+            @RequestParam(required = false) @Nullable String name,
             HttpServletRequest request) {
         List<Client> own =
                 local(client -> (clientid == null || client.clientid().equals(clientid))
-                        && (group == null || subscribesTo(client, group)));
-        return PluginApi.json(withPeers(own, Forwarding.request(request, new byte[0]), request));
+                        && (group == null || belongsTo(client, group, name)));
+        return PluginApi.json(withPeers(own, name, Forwarding.request(request, new byte[0]), request));
     }
 
-    ClientList subscribersOf(String group, HttpServletRequest request) {
-        return withPeers(local(client -> subscribesTo(client, group)), lookup("group", group, request), request);
+    /** @param name the user name or client ID of the group's device; null if it has none */
+    ClientList clientsOf(String group, @Nullable String name, HttpServletRequest request) {
+        String query = "group=" + encode(group) + (name == null ? "" : "&name=" + encode(name));
+        return withPeers(local(client -> belongsTo(client, group, name)), name, lookup(query, request), request);
+    }
+
+    /** A device whose subscription was refused is recognized only by its name. */
+    private static boolean belongsTo(ListenerView.Connection client, String group, @Nullable String name) {
+        if (name != null && client.subscriptions().isEmpty()) {
+            return name.equals(client.username()) || name.equals(client.clientid());
+        }
+        return subscribesTo(client, group);
     }
 
     /** The group follows a prefix such as {@code $queue/<name>/}, or begins a plain subscription. */
@@ -85,7 +98,7 @@ class ClientsController {
         List<Client> own = local(client -> client.clientid().equals(clientid)
                 && (username == null || username.equals(Objects.toString(client.username(), ""))));
         if (username == null) {
-            requireOneUser(withPeers(own, lookup("clientid", clientid, request), request));
+            requireOneUser(withPeers(own, null, lookup("clientid=" + encode(clientid), request), request));
         }
         List<Client> closed = new ArrayList<>();
         for (Client client : own) {
@@ -97,7 +110,7 @@ class ClientsController {
                 closed.add(client);
             }
         }
-        ClientList all = withPeers(closed, Forwarding.request(request, new byte[0]), request);
+        ClientList all = withPeers(closed, null, Forwarding.request(request, new byte[0]), request);
         if (!all.data().isEmpty() || Forwarding.isForwarded(request)) {
             return PluginApi.json(all);
         }
@@ -127,23 +140,32 @@ class ClientsController {
                 .toList();
     }
 
-    private static Instances.Request lookup(String parameter, String value, HttpServletRequest caller) {
-        return Forwarding.get(PATH + "?" + parameter + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8), caller);
+    private static Instances.Request lookup(String query, HttpServletRequest caller) {
+        return Forwarding.get(PATH + "?" + query, caller);
     }
 
-    private ClientList withPeers(List<Client> own, Instances.Request request, HttpServletRequest caller) {
+    static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    private ClientList withPeers(
+            List<Client> own, @Nullable String name, Instances.Request request, HttpServletRequest caller) {
         List<Client> all = new ArrayList<>(own);
         List<FailedNode> failed = new ArrayList<>();
+        List<ClientActivity> ofPeers = new ArrayList<>();
         if (!Forwarding.isForwarded(caller)) {
             instances.sendToPeers(request).forEach((peer, response) -> {
                 try {
-                    all.addAll(Responses.read(Forwarding.json(response.join()), ClientList.class)
-                            .data());
+                    ClientList part = Responses.read(Forwarding.json(response.join()), ClientList.class);
+                    all.addAll(part.data());
+                    Optional.ofNullable(part.activity()).ifPresent(ofPeers::add);
                 } catch (CompletionException | ResponseStatusException | JacksonException e) {
                     failed.add(new FailedNode(peer, PeerException.deepest(e)));
                 }
             });
         }
-        return new ClientList(all.stream().limit(MAX_LISTED).toList(), failed);
+        ClientActivity activity =
+                name == null ? null : ofPeers.stream().reduce(listener.activityOf(name), ClientActivity::plus);
+        return new ClientList(all.stream().limit(MAX_LISTED).toList(), failed, activity);
     }
 }

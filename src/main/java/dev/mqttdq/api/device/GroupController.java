@@ -1,5 +1,7 @@
 package dev.mqttdq.api.device;
 
+import static dev.mqttdq.api.device.ClientsController.encode;
+
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
 import dev.mqttdq.api.rest.MessageJson;
@@ -13,6 +15,7 @@ import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.GroupView;
 import dev.mqttdq.response.queue.QueueGroups;
@@ -23,11 +26,10 @@ import dev.mqttdq.store.StoredMessages.Place;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
@@ -117,7 +119,10 @@ class GroupController {
                 settings.outcomeQueue(),
                 List.of(),
                 List.of(),
-                warnings);
+                warnings,
+                queues.find(settings.name()).map(view -> view.stats().problem()).orElse(null),
+                group.device(settings),
+                null);
     }
 
     private static String incomplete(String what, TopicFilter filter) {
@@ -133,10 +138,17 @@ class GroupController {
         List<GroupView.Outcome> outcomes = OutcomeRecords.of(name, records, MessageJson.isRedactedFor(request)).stream()
                 .limit(MAX_LISTED)
                 .toList();
-        ClientList connections = clients.subscribersOf(stored.group(), request);
+        ClientList connections = clients.clientsOf(stored.group(), stored.device(), request);
         connections
                 .failedNodes()
                 .forEach(node -> warnings.add("Cannot list the connections of " + node.node() + ": " + node.reason()));
+        boolean isUnknown = ClientActivity.NONE.equals(connections.activity())
+                && Stream.of(stored.messages(), stored.deadLetters(), forwarded, outcomes, connections.data(), warnings)
+                        .allMatch(List::isEmpty);
+        if (isUnknown) {
+            warnings.add("Nothing is known of " + stored.device()
+                    + ": no account, login, message or outcome is on record. Check the name");
+        }
         return new GroupView(
                 stored.group(),
                 stored.topicFilter(),
@@ -150,7 +162,10 @@ class GroupController {
                 stored.outcomeQueue(),
                 outcomes,
                 connections.data(),
-                warnings);
+                warnings,
+                stored.queueProblem(),
+                stored.device(),
+                connections.activity());
     }
 
     /** An outcome is in its record's payload. Any viewer may see it, without the original payload within. */
@@ -203,9 +218,5 @@ class GroupController {
     private List<MessageView> views(Page page, boolean dead, HttpServletRequest request) {
         MessageJson json = new MessageJson(clock, SHOWN_BYTES, MessageJson.isRedactedFor(request));
         return page.found().stream().map(found -> json.stored(found, dead)).toList();
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

@@ -3,6 +3,8 @@ package dev.mqttdq.api.device;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
@@ -35,6 +37,17 @@ record GroupName(String value, TopicFilter filter) {
                     "group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
         }
         return new GroupName(name, new TopicFilter(filter));
+    }
+
+    /** The level that names the device: the last in which the queue's groups differ. Null if workers read the group. */
+    @Nullable
+    String device(MessageQueueSettings queue) {
+        if (queue.expectsConsumers()) {
+            return null;
+        }
+        String[] levels = value.split("/", -1);
+        int wildcard = List.of(pattern(queue).value().split("/", -1)).lastIndexOf("+");
+        return levels[wildcard < 0 ? levels.length - 1 : Math.min(wildcard, levels.length - 1)];
     }
 
     /** Matches the groups of the topics to which the queue subscribes. */

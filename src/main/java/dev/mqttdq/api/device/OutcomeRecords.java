@@ -29,7 +29,7 @@ final class OutcomeRecords {
                     // The shorter id repeats after the queue has moved or was created again.
                     byMessage.merge(
                             json.required("message_id").asString(),
-                            outcome(record.topic(), json, redacted),
+                            outcome(record, json, redacted),
                             OutcomeRecords::valid);
                 }
             } catch (JacksonException | DateTimeParseException notARecord) {
@@ -47,15 +47,18 @@ final class OutcomeRecords {
         return earlier.outcome().equals("acknowledged") ? earlier : later;
     }
 
-    private static Outcome outcome(String topic, JsonNode json, boolean redacted) {
+    private static Outcome outcome(MessageView record, JsonNode json, boolean redacted) {
         return new Outcome(
                 json.required("outcome").asString(),
                 json.required("id").asString(),
-                topic,
+                record.topic(),
                 Instant.parse(json.required("stored_at").asString()),
                 Instant.parse(json.required("settled_at").asString()),
                 json.path("deliveries").asInt(0),
                 json.path("client_id").stringValue(null),
-                redacted ? null : json.path("payload").stringValue(null));
+                redacted ? null : json.path("payload").stringValue(null),
+                json.path("user").stringValue(null),
+                json.path("reason_code").isInt() ? json.path("reason_code").intValue() : null,
+                redacted ? null : record.properties().correlationData());
     }
 }

@@ -12,9 +12,13 @@ import tools.jackson.databind.annotation.JsonNaming;
  * Connections to the listeners of all instances.
  *
  * @param failedNodes The instances whose connections are missing
+ * @param activity Only if the request has a {@code name}
  */
 @JsonNaming(SnakeCaseStrategy.class)
-public record ClientList(List<Client> data, List<FailedNode> failedNodes) {
+public record ClientList(
+        List<Client> data,
+        List<FailedNode> failedNodes,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ClientActivity activity) {
 
     /**
      * @param username Absent for an anonymous client

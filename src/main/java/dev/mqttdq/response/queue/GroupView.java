@@ -19,8 +19,12 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param deadLetters Those that are kept with this queue
  * @param forwardedDeadLetters The group's messages in the {@code dead_letter_queue}
  * @param outcomes The group's records in the {@code outcome_queue}, newest first
- * @param connections The clients of any instance with a subscription that names the group
- * @param warnings Each part that is missing or incomplete, with the cause
+ * @param connections The clients of any instance with a subscription that names the group, and those without a
+ *     subscription that have the name of the {@code device}
+ * @param warnings Each part that is missing or incomplete, with the cause, or that nothing is known of the name
+ * @param queueProblem The {@code problem} of the whole queue, which may concern another group
+ * @param device The level of the group that is taken for a user name or client ID; absent in a queue for workers
+ * @param activity The logins and refusals of the {@code device}
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -37,13 +41,19 @@ public record GroupView(
         @Nullable String outcomeQueue,
         List<Outcome> outcomes,
         List<ClientList.Client> connections,
-        List<String> warnings) {
+        List<String> warnings,
+        @Nullable String queueProblem,
+        @Nullable String device,
+        @Nullable ClientActivity activity) {
 
     /**
      * How a message left the queue.
      *
      * @param outcome {@code acknowledged}, or the reason of the drop
      * @param payload Its start; absent if it is binary, or if the account may not read payloads
+     * @param username Of the client that last received it
+     * @param reasonCode Of that client's PUBACK
+     * @param correlationData Base64; absent if the account may not read payloads
      */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -55,5 +65,8 @@ public record GroupView(
             Instant settledAt,
             int deliveries,
             @Nullable String clientid,
-            @Nullable String payload) {}
+            @Nullable String payload,
+            @Nullable String username,
+            @Nullable Integer reasonCode,
+            @Nullable String correlationData) {}
 }

@@ -8,6 +8,7 @@ import dev.mqttdq.response.queue.GroupView;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.node.ObjectNode;
 
 class OutcomeRecordsTest {
 
@@ -20,9 +21,7 @@ class OutcomeRecordsTest {
                         "not JSON",
                         "{\"queue\": \"q\"}",
                         record("q", "new-0", "deleted"))
-                .map(payload -> Responses.read(
-                        Responses.JSON.createObjectNode().put("topic", "d/1").put("payload", payload),
-                        MessageView.class))
+                .map(OutcomeRecordsTest::message)
                 .toList();
 
         assertThat(OutcomeRecords.of("q", records, false))
@@ -30,9 +29,26 @@ class OutcomeRecordsTest {
                 .containsExactly("deleted", "acknowledged");
     }
 
+    @Test
+    void correlationDataNeedsTheRightToReadPayloads() {
+        List<MessageView> records = List.of(message(record("q", "0", "acknowledged")));
+
+        assertThat(OutcomeRecords.of("q", records, false).get(0))
+                .extracting("username", "reasonCode", "correlationData")
+                .containsExactly("pump", 16, "AQI=");
+        assertThat(OutcomeRecords.of("q", records, true).get(0).correlationData())
+                .isNull();
+    }
+
+    private static MessageView message(String payload) {
+        ObjectNode json = Responses.JSON.createObjectNode().put("topic", "d/1").put("payload", payload);
+        json.putObject("properties").put("correlation_data", "AQI=");
+        return Responses.read(json, MessageView.class);
+    }
+
     private static String record(String queue, String messageId, String outcome) {
         return """
-                {"queue": "%s", "id": "0-0", "message_id": "%s", "outcome": "%s",
+                {"queue": "%s", "id": "0-0", "message_id": "%s", "outcome": "%s", "user": "pump", "reason_code": 16,
                  "stored_at": "2030-01-01T00:00:00Z", "settled_at": "2030-01-01T00:00:01Z"}
                 """.formatted(queue, messageId, outcome);
     }

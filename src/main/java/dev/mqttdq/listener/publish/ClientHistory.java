@@ -1,0 +1,138 @@
+package dev.mqttdq.listener.publish;
+
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.queue.ClientActivity;
+import dev.mqttdq.response.queue.ClientActivity.Refused;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest connection and refusals of each user name and client ID. Each table has its own bound, so failed logins
+ * displace nothing about authenticated clients, and random client IDs displace no user. Thread-safe.
+ */
+public final class ClientHistory {
+
+    public enum Action {
+        LOGIN,
+        SUBSCRIBE,
+        PUBLISH
+    }
+
+    private static final int MAX_NAME_LENGTH = 64;
+
+    /** A connection takes about 150 bytes in each of two tables, and a refusal about 500. */
+    private static final int HEAP_BYTES_PER_CONNECTION = 16 << 10;
+
+    private static final int HEAP_BYTES_PER_REFUSAL = 512 << 10;
+
+    /** @param disconnectMillis 0 while it is open */
+    private record Connection(long loginMillis, long disconnectMillis) {}
+
+    private final InstantSource clock;
+    private final Tables byUser;
+    private final Tables byClientId;
+
+    public ClientHistory(MemoryBudget memory, InstantSource clock) {
+        this.clock = clock;
+        byUser = new Tables(memory);
+        byClientId = new Tables(memory);
+    }
+
+    /** Returns the task to run when this connection has closed. */
+    public Runnable loggedIn(@Nullable String username, String clientId) {
+        long login = clock.millis();
+        record(username, clientId, (tables, name) -> tables.add(name, login, 0));
+        return () -> record(username, clientId, (tables, name) -> tables.add(name, login, clock.millis()));
+    }
+
+    public void refused(
+            Action action,
+            @Nullable String username,
+            @Nullable String clientId,
+            @Nullable String topic,
+            String reason) {
+        Refused refusal = new Refused(
+                clock.instant(),
+                action.name().toLowerCase(Locale.ROOT),
+                printable(username),
+                printable(clientId),
+                printable(topic),
+                Printable.of(reason));
+        record(username, clientId, (tables, name) -> tables.add(name, action, refusal));
+    }
+
+    private static @Nullable String printable(@Nullable String text) {
+        return text == null || text.isEmpty() ? null : Printable.of(text);
+    }
+
+    private synchronized void record(
+            @Nullable String username, @Nullable String clientId, BiConsumer<Tables, String> entry) {
+        if (username != null && fits(username)) {
+            entry.accept(byUser, username);
+        }
+        if (clientId != null && fits(clientId) && !clientId.equals(username)) {
+            entry.accept(byClientId, clientId);
+        }
+    }
+
+    private static boolean fits(String name) {
+        return !name.isEmpty() && name.length() <= MAX_NAME_LENGTH;
+    }
+
+    /** @param name a user name or a client ID */
+    public synchronized ClientActivity of(String name, boolean hasAccount) {
+        return byUser.find(name, hasAccount).plus(byClientId.find(name, hasAccount));
+    }
+
+    /** Each map is by name, with the least recently changed first. */
+    private static final class Tables {
+        private final MemoryBudget memory;
+        private final Map<String, Connection> connections = new LinkedHashMap<>();
+        private final Map<Action, Map<String, Refused>> refusals = new EnumMap<>(Action.class);
+
+        Tables(MemoryBudget memory) {
+            this.memory = memory;
+        }
+
+        void add(String name, long loginMillis, long disconnectMillis) {
+            // A connection that was taken over closes after the login of its successor.
+            Connection known = connections.get(name);
+            if (disconnectMillis == 0 || known == null || known.loginMillis <= loginMillis) {
+                put(connections, name, new Connection(loginMillis, disconnectMillis), HEAP_BYTES_PER_CONNECTION);
+            }
+        }
+
+        void add(String name, Action action, Refused refusal) {
+            put(refusals.computeIfAbsent(action, any -> new LinkedHashMap<>()), name, refusal, HEAP_BYTES_PER_REFUSAL);
+        }
+
+        private <T> void put(Map<String, T> table, String name, T value, int heapBytesPerEntry) {
+            table.remove(name);
+            table.put(name, value);
+            if (table.size() > memory.heapBytes() / heapBytesPerEntry) {
+                table.remove(table.keySet().iterator().next());
+            }
+        }
+
+        ClientActivity find(String name, boolean hasAccount) {
+            Connection last = connections.getOrDefault(name, new Connection(0, 0));
+            List<Refused> refused = refusals.values().stream()
+                    .flatMap(table -> Stream.ofNullable(table.get(name)))
+                    .toList();
+            return new ClientActivity(hasAccount, time(last.loginMillis), time(last.disconnectMillis), refused);
+        }
+
+        private static @Nullable Instant time(long millis) {
+            return millis == 0 ? null : Instant.ofEpochMilli(millis);
+        }
+    }
+}
