@@ -3,9 +3,10 @@
 /** @typedef {{allow: boolean, username?: string, clientid?: string, publish?: boolean, topics: string[]}} Rule */
 /**
  * @typedef {{address?: string, allow_anonymous?: boolean, ssl?: {verify?: string}, users?: Record<string, string>,
- *     rules?: Rule[]}} ListenerSettings
+ *     password_file?: string, rules?: Rule[]}} ListenerSettings
  */
 /** @typedef {{username: string, clientid: string}} Account An empty user name is anonymous; an empty ID is any. */
+/** @typedef {{name: string, topic_filter: string, group_levels?: number, consumers?: string}} Queue */
 
 const PLACEHOLDERS = /\$\{(?:username|clientid)\}/g;
 
@@ -16,13 +17,13 @@ const PLACEHOLDERS = /\$\{(?:username|clientid)\}/g;
  * @param {{name: string, topic_filter: string}} queue
  * @returns {(Account & {topic: string}) | undefined}
  */
-export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonymous, ssl}, queue) {
+export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonymous, password_file: file, ssl}, queue) {
   const subscribing = rules.filter(rule => !rule.publish);
   for (const topic of topicsOf(queue)) {
     const filters = subscribing.flatMap(rule => rule.topics);
     const guessed = filters.flatMap(filter => placeholderValues(filter, topic));
-    const certified = ssl?.verify === 'verify_peer' ? [...guessed, ...subscribing.map(rule => rule.username || 'any')] : [];
-    const usernames = [...Object.keys(users), ...certified, ...anonymous ? [''] : []];
+    const unlisted = file || ssl?.verify === 'verify_peer' ? [...guessed, ...subscribing.map(rule => rule.username || 'any')] : [];
+    const usernames = [...Object.keys(users), ...unlisted, ...anonymous ? [''] : []];
     const matching = subscribing.filter(rule => rule.topics.some(filter => applies(forAnyClient(filter), topic, rule.allow)));
     for (const written of new Set(['', ...matching.map(rule => rule.clientid ?? ''), ...guessed])) {
       const account = usernames.map(username => ({username, clientid: written.replaceAll('${username}', () => username)}))
@@ -33,6 +34,66 @@ export function allowedConsumer({users = {}, rules = [], allow_anonymous: anonym
     }
   }
   return undefined;
+}
+
+/** @param {ListenerSettings} listener */
+export function hasAccounts({users = {}, password_file: file, ssl}) {
+  return Object.keys(users).length > 0 || Boolean(file) || ssl?.verify === 'verify_peer';
+}
+
+/** Whether its consumers read all of its messages. @param {Queue} queue */
+export const isReadWhole = queue => !queue.group_levels || queue.consumers === 'workers';
+
+/**
+ * Whether no client can consume a queue that is meant to be consumed.
+ *
+ * @param {ListenerSettings} listener
+ * @param {Queue} queue
+ */
+export function isInaccessible(listener, queue) {
+  if (queue.consumers === 'devices') {
+    const {user, rule} = missingForDevices(listener, queue);
+    return user || rule;
+  }
+  return isReadWhole(queue) && !allowedConsumer(listener, queue);
+}
+
+/**
+ * What has to be added before any device can read its group. Deny rules are not considered.
+ *
+ * @param {ListenerSettings} listener
+ * @param {Queue} queue
+ */
+export function missingForDevices(listener, queue) {
+  const coversAGroup = (/** @type {string} */ topic) => {
+    const allowed = forAnyClient(topic).split('/').slice(2);
+    const levels = deviceLevels(queue, '+').map((level, index) => index < queue.group_levels && level === '+' ? allowed[index] : level);
+    return applies(forAnyClient(topic), `$queue/${queue.name}/${levels.join('/')}`, true);
+  };
+  const rules = (listener.rules ?? []).filter(rule => rule.allow && !rule.publish)
+    .flatMap(({username, topics}) => [topics ?? []].flat().filter(coversAGroup).map(topic => ({username, topic})));
+  const anonymous = listener.allow_anonymous && rules.some(({username, topic}) => !username && !topic.includes('${username}'));
+  return {user: !hasAccounts(listener) && !anonymous, rule: rules.length === 0};
+}
+
+/**
+ * The levels of the queue's filter, with a device's name in place of the group's last wildcard.
+ *
+ * @param {Queue} queue
+ * @param {string} device
+ */
+export function deviceLevels({topic_filter: filter, group_levels: depth}, device) {
+  const levels = filter.split('/');
+  while (levels.at(-1) === '#' && levels.length <= depth) {
+    levels.splice(-1, 0, '+');
+  }
+  const own = levels.lastIndexOf('+', depth - 1);
+  return levels.map((level, index) => index === own ? device : level);
+}
+
+/** The topic of a rule that lets each user read only the device of its name. @param {Queue} queue */
+export function ownGroupTopic(queue) {
+  return `$queue/${queue.name}/${deviceLevels(queue, '${username}').slice(0, queue.group_levels).join('/')}/#`;
 }
 
 /**

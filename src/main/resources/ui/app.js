@@ -1,5 +1,5 @@
 import {html, render, useCallback, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
-import {allowedConsumer} from './access.js';
+import {isInaccessible} from './access.js';
 import {useActiveConfiguration} from './active.js';
 import * as api from './api.js';
 import * as concerns from './concerns.js';
@@ -69,13 +69,16 @@ function App() {
   const [asked, ...place] = useRoute();
   const {data, error, answered, refresh} = useLive(overview, found => bridgeHistory.add(now(), found.bridges), PERIOD);
   const headquarters = Boolean(data?.fleet) && data.bridges.length === 0;
-  const page = asked ?? (headquarters && location.hash === '' ? 'fleet' : undefined);
+  const landing = location.hash === '' && data?.bridges.length === 0;
   const troubledSites = useTroubledSites(Boolean(data?.fleet));
   const active = useActiveConfiguration(data?.config);
-  const polledQueues = useLive(api.queues, found => queueHistory.add(now(), found), page === 'queues' ? PERIOD : SELDOM);
+  const polledQueues = useLive(api.queues, found => queueHistory.add(now(), found), asked === 'queues' || landing ? PERIOD : SELDOM);
+  const start = headquarters ? 'fleet' : data?.bridges.length === 0 && polledQueues.data?.length > 0 ? 'queues' : undefined;
+  const page = landing ? start : asked;
+  const ready = data && !(landing && !polledQueues.data && !polledQueues.error);
   const queues = {...polledQueues, data: polledQueues.data && polledQueues.data.map(queue => ({
     ...queue,
-    inaccessible: active && !queue.group_levels && queue.stats.subscribers === 0 && !allowedConsumer(active.queues?.listener ?? {}, queue),
+    inaccessible: active && queue.stats.subscribers === 0 && isInaccessible(active.queues?.listener ?? {}, queue),
   }))};
   const [bridgeView, setBridgeView] = useState(VIEW);
   const [queueView, setQueueView] = useState(VIEW);
@@ -117,7 +120,7 @@ function App() {
 
   return html`
     <a class="skip" href="#main">Skip to content</a>
-    <${Header} data=${data} page=${page} home=${headquarters ? '#/fleet' : '#/'} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed} />
+    <${Header} data=${data} page=${page} home=${`#/${start ?? ''}`} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed} />
     ${error && html`
       <div class="banner bad" role="alert">
         <strong>${error.status === 401 ? 'You are logged out.' : 'The service is not responding.'}</strong>
@@ -148,8 +151,8 @@ function App() {
         <ul>${data.config.notes.map(note => html`<li key=${note}>${note}</li>`)}</ul>
       </details>`}
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
-      ${!data && !error && html`<p class="loading">Loading …</p>`}
-      ${data && (page === 'config'
+      ${!ready && !error && html`<p class="loading">Loading …</p>`}
+      ${ready && (page === 'config'
         ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'

@@ -1,6 +1,6 @@
 // The steps from a queue without consumers to a working subscription.
 import {html} from './vendor/preact-htm.js';
-import {allowedConsumer, allowsPublishing, topicsOf} from './access.js';
+import {allowedConsumer, allowsPublishing, deviceLevels, hasAccounts, missingForDevices, ownGroupTopic, topicsOf} from './access.js';
 import * as api from './api.js';
 import {useLive} from './live.js';
 
@@ -23,8 +23,8 @@ export function ConsumerGuide({queue, settings, source}) {
   }
   const allowed = allowedConsumer(settings, queue);
   const [user] = Object.keys(settings.users ?? {});
-  const needsUser = !user && !settings.allow_anonymous && settings.ssl?.verify !== 'verify_peer';
-  const consumer = allowed ?? {username: needsUser ? NEW_USER : user ?? '', clientid: '', topic: topicsOf(queue)[0]};
+  const needsUser = !hasAccounts(settings) && !settings.allow_anonymous;
+  const consumer = allowed ?? {username: user ?? (needsUser || settings.password_file ? NEW_USER : ''), clientid: '', topic: topicsOf(queue)[0]};
   const needsRule = !allowed && !(needsUser && allowedConsumer({...settings, users: {[NEW_USER]: ''}}, queue));
   const rules = needsRule ? [rule(consumer.username, consumer.topic, false)] : [];
   if (queue.source === 'listener' && !allowsPublishing(settings, queue)) {
@@ -47,6 +47,40 @@ export function ConsumerGuide({queue, settings, source}) {
       ${queue.source === 'listener' && html`<p>Publishers connect to the same port.</p>`}
       <p class="muted">If nothing arrives, <a href="#/clients">Clients</a> shows subscriptions and refusals. Users and rules also have a <a href="#/config/listener">form</a>.</p>
     </section>`;
+}
+
+/**
+ * Devices may all be asleep, so the steps are folded once the queue has delivered a message.
+ *
+ * @param {{queue: import('./access.js').Queue & {stats: {delivered: number}}, settings: ListenerSettings,
+ *     source: string, readOnly: boolean}} props
+ */
+export function DeviceGuide({queue, settings, source, readOnly}) {
+  /** @type {{data: ?import('./connections.js').Listener}} */
+  const {data: listener} = useLive(() => api.listener('', 1), () => {}, 5_000);
+  if (!listener) {
+    return null;
+  }
+  const missing = missingForDevices(settings, queue);
+  const filter = deviceLevels(queue, 'DEVICE').map((level, index) => level === '+' && index < queue.group_levels ? 'LEVEL' : level).join('/');
+  const device = {username: missing.user || hasAccounts(settings) ? 'DEVICE' : '', clientid: 'DEVICE', topic: filter};
+  const place = readOnly ? html`<code>${source}</code>` : html`the <a href="#/config/listener">listener's form</a>`;
+  return html`
+    <details class="card settings guide" aria-label="Connect a device" open=${missing.user || missing.rule || queue.stats.delivered === 0}>
+      <summary><h2>Connect a device</h2></summary>
+      <ol>
+        ${missing.user && html`<li>Add a user for each device in ${place}. Its name is the <code>DEVICE</code> in <code>${filter}</code>.</li>`}
+        ${missing.rule && html`
+          <li>Add this ACL rule in ${place}. It lets each device read only its own commands.
+            <pre>${rule('', ownGroupTopic(queue), false)}</pre></li>`}
+        ${listener.port ? html`
+          <li>Connect the device to port ${listener.tls_port ?? listener.port}. This command acts as that device, and consumes its commands.
+            <pre>${command(device, settings, listener)}</pre></li>` : html`
+          <li>The listener is closed: ${listener.problem ?? 'check listener.enabled'}.</li>`}
+        <li>Enter the device's name below, and press Open. Its page sends commands, and shows refused logins and subscriptions.</li>
+      </ol>
+      <p class="muted">A device that also publishes on this connection needs a publish rule for its own topics.</p>
+    </details>`;
 }
 
 /**

@@ -166,7 +166,8 @@ export function FirstRun() {
   return html`
     <form class="first" onSubmit=${save}>
       <h2>Forward messages to another broker</h2>
-      <p class="muted">Matching messages are stored on disk until the remote broker acknowledges them.</p>
+      <p class="muted">Matching messages are stored on disk until the remote broker acknowledges them.
+        For commands to devices or jobs for workers, <a href="#/queues">create a message queue</a> instead.</p>
       ${refusal && html`<p class="banner bad" role="alert">${refusal.problems?.length > 0
         ? refusal.problems.map(({key, allowed}) => `${key} ${allowed}`).join('; ') : refusal.message}</p>`}
       <fieldset class="card">

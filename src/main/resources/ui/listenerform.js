@@ -1,9 +1,11 @@
 // The form for the listener's ports, users and ACL rules.
 import {html, useRef, useState} from './vendor/preact-htm.js';
+import {missingForDevices, ownGroupTopic} from './access.js';
 import * as api from './api.js';
 import {LISTENER, fieldsOf, problemsOf} from './draft.js';
 import {ItemForm} from './form.js';
 import {count} from './format.js';
+import {useLive} from './live.js';
 
 /** @typedef {import('./access.js').ListenerSettings} ListenerSettings */
 /** @typedef {import('./access.js').Rule} Rule */
@@ -88,11 +90,15 @@ function Users({users, before, readOnly, onChange}) {
 function Rules({rules, problems, readOnly, onChange}) {
   /** @type {(start: number, end: number, ...others: Rule[]) => void} */
   const replace = (start, end, ...others) => onChange([...rules.slice(0, start), ...others, ...rules.slice(end)]);
+  /** @type {{data: ?import('./access.js').Queue[]}} */
+  const {data: queues} = useLive(api.queues, () => {}, 30_000);
+  const unread = (queues ?? []).filter(queue => queue.consumers === 'devices' && missingForDevices({rules}, queue).rule);
   return html`
     <fieldset class="card" disabled=${readOnly}>
       <legend>ACL rules</legend>
       <p class="hint">The first matching rule decides, and the default is to deny. <code>${'${username}'}</code> stands for the
-        client's user name. Consuming needs a topic such as <code>$queue/orders</code>.</p>
+        client's user name. To consume, a worker needs a topic such as <code>$queue/orders</code>. A device needs the queue and its own group,
+        as in <code>${'$queue/commands/devices/${username}/#'}</code>, also if it subscribes to a plain filter.</p>
       ${rules.map((rule, index) => html`
         <div class="entry rule" role="group" aria-label=${`Rule ${index + 1}`}>
           <${RuleFields} rule=${rule} onChange=${(/** @type {Rule} */ changed) => replace(index, index + 1, changed)} />
@@ -103,6 +109,9 @@ function Rules({rules, problems, readOnly, onChange}) {
         </div>`)}
       <div class="entry">
         <button onClick=${() => onChange([...rules, {allow: true, publish: true, topics: ['devices/${username}/#']}])}>Add rule</button>
+        ${unread.map(queue => html`
+          <button key=${queue.name} onClick=${() => onChange([...rules, {allow: true, publish: false, topics: [ownGroupTopic(queue)]}])}>
+            Add the device rule for ${queue.name}</button>`)}
       </div>
     </fieldset>`;
 }

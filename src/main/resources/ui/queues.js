@@ -1,8 +1,9 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {isReadWhole} from './access.js';
 import {SendButton} from './actions.js';
 import {STATES, addressOf, ofQueue, usedOf} from './concerns.js';
-import {ConsumerGuide} from './consume.js';
+import {ConsumerGuide, DeviceGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
 import {GroupPage} from './grouppage.js';
 import {flow, List, SortBy} from './list.js';
@@ -141,8 +142,10 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
           .map(({message}) => html`<p key=${message} class="muted">${message}</p>`)}
         ${(queue.warnings ?? []).map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
       </section>
-      ${active && queue.stats.subscribers === 0 && !queue.group_levels && html`
+      ${active && queue.stats.subscribers === 0 && isReadWhole(queue) && html`
         <${ConsumerGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} />`}
+      ${active && queue.consumers === 'devices' && html`
+        <${DeviceGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} readOnly=${Boolean(active.read_only)} />`}
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.queue} />
       <${Figures} queue=${queue} />
       ${queue.group_levels > 0 && html`<${MessageGroups} key=${`${name}-groups`} queue=${name} />`}
@@ -236,6 +239,6 @@ function Empty() {
     <section class="card empty">
       <h2>No message queues yet</h2>
       <p>A queue stores each message that matches its topic filter until a consumer has
-         acknowledged it. Create one, and its page shows how to connect a consumer.</p>
+         acknowledged it. Create one, and its page shows how to connect a consumer or a device.</p>
     </section>`;
 }

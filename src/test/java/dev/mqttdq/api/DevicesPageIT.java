@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sets up direct publishing in a browser. */
+/** Sets up direct publishing and device commands in a browser. */
 @Tag("slow")
 @RequiresPrograms("mosquitto_pub")
 class DevicesPageIT {
@@ -45,6 +45,24 @@ class DevicesPageIT {
             assertThat(service.log() + service.get("/audit").body()).doesNotContain("s3cret");
         } finally {
             clients.forEach(WireClient::close);
+        }
+    }
+
+    @Test
+    @RequiresPrograms("mosquitto_sub")
+    void leadsFromAnEmptyInstanceToADeliveredCommand(@TempDir Path directory) throws Exception {
+        Browser.assumeThere();
+        Path file = Files.writeString(directory.resolve("site.conf"), "listener.port = " + Ports.free() + "\n");
+        try (ServiceProcess service = ServiceProcess.builder("commands-page", directory.resolve("data"))
+                .property("mqtt-dq.config-file", file.toString())
+                .start()
+                .awaitReady()) {
+            Browser.run("commands.mjs", service.port(), StatusApi.USERNAME, StatusApi.PASSWORD, stage -> "");
+
+            assertThat(service.queues()
+                            .await("commands", counts -> counts.acked() == 1)
+                            .dropped())
+                    .isZero();
         }
     }
 
