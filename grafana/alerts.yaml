@@ -304,7 +304,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A device of message queue {{ $labels.queue }} keeps failing, or two clients contest its group
+          summary: A device of message queue {{ $labels.queue }} keeps failing or is refused, or two clients contest its group
           description: Read the queue's findings, which name the device and the remedy.
           runbook: docs/operations/alerts.md#mqttdqqueuedeviceproblem
 

@@ -141,7 +141,6 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     @Override
     public synchronized IngressState state() {
-        // Unless a refusal names its queue, any flow may have the wrong filter, or miss the client's later messages.
         monitor.clientRefused(sources.problems().degrading(subscription.bridge(), loop.nanoTime()));
         List<SourceWarning> warnings = monitor.warnings();
         if (leaving != null) {

@@ -330,7 +330,8 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {
         PublishRefusal exact = refusal.equals(PublishRefusal.DENIED) ? denial(topic, closes) : refusal;
-        context.clients().refusedPublish(name.toString(), name.username(), topic, exact, closes);
+        context.clients()
+                .refusedPublish(name.toString(), name.username(), topic, publishes.destinations(topic), exact, closes);
         ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
         refused(topic, refusal.reason());
         context.reports()

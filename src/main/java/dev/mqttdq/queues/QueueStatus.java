@@ -2,6 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.response.queue.QueueFinding;
@@ -101,8 +102,20 @@ final class QueueStatus {
                                     ? "messages are being lost: the dead letters have reached dead_letter_bytes, so the oldest are dropped"
                                     : "messages were lost: the dead letters reached dead_letter_bytes, so the oldest were dropped"));
         }
-        add(found, Kind.SOURCE_LOSS, queue.session().loss());
+        add(found, Kind.SOURCE_LOSS, withoutRefusals(queue.session()).loss());
         return found;
+    }
+
+    /** A refusal concerns one client, while the source works for all others. */
+    private static IngressState withoutRefusals(IngressState session) {
+        return new IngressState(
+                session.connected(),
+                session.subscribed(),
+                session.problem(),
+                session.presence(),
+                session.warnings().stream()
+                        .filter(warning -> !ClientProblems.isRefusal(warning))
+                        .toList());
     }
 
     /** Whether such a message becomes a dead letter that is stored. */
@@ -151,12 +164,15 @@ final class QueueStatus {
             add(found, Kind.STORAGE, ofBacklog == null ? queue.deadLetterProblem() : ofBacklog);
         }
         add(found, Kind.SOURCE, queue.sourceProblem());
-        add(found, Kind.SOURCE, queue.session().problemOrWarning());
+        add(found, Kind.SOURCE, withoutRefusals(queue.session()).problemOrWarning());
         if (queue.paused()) {
             found.add(Kind.PAUSED.with("paused: messages are stored but not delivered"));
         }
         Optional.ofNullable(dispatched.silentFinding).ifPresent(found::add);
         found.addAll(dispatched.findings);
+        queue.session().warnings().stream()
+                .filter(ClientProblems::isRefusal)
+                .forEach(refusal -> found.add(Kind.CLIENT_REFUSED.with(refusal.message() + ". " + refusal.advice())));
         if (skippedOutcomes.hasRecentLoss(false, nowNanos)) {
             found.add(
                     Kind.OUTCOMES.with(

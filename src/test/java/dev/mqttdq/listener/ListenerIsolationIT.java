@@ -265,6 +265,7 @@ class ListenerIsolationIT {
     @Test
     void aRefusedClientIsAWarningAtTheDestinationsOfItsTopic() {
         start("""
+                local.max_packet_size = 128KB
                 queues.declare.matching { source = listener, topic_filter = "secret/#" }
                 queues.declare.unrelated { source = listener, topic_filter = "jobs/#" }
                 """);
@@ -275,7 +276,11 @@ class ListenerIsolationIT {
         awaitStatus("degraded", "refused a message for secret/1");
         assertThat(severities("matching")).containsExactly("warning");
         assertThat(severities("unrelated")).isEmpty();
+        assertThat(service.json("/status").path("status").asString()).isEqualTo("degraded");
         assertThat(service.bridge("up").path("status").asString()).isEqualTo("ok");
+
+        connect(MqttVersion.MQTT_5, "large").publish("devices/large", "x".repeat(200_000), 1, 1);
+        await().until(() -> service.bridge("up").path("status").asString().equals("partial"));
     }
 
     private List<String> severities(String queue) {

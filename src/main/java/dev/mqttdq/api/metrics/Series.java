@@ -307,9 +307,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     queue -> flag(queue.localConnected())),
             QUEUE.series(
                     "mqtt_dq_queue_group_problem",
-                    "1 while a device keeps failing a command, or two clients contest a group",
+                    "1 while a device keeps failing a command, two clients contest a group, or a client is refused",
                     queue -> flag(has(queue, QueueFinding.Kind.GROUP_FAILING)
-                            || has(queue, QueueFinding.Kind.GROUP_CONTESTED))),
+                            || has(queue, QueueFinding.Kind.GROUP_CONTESTED)
+                            || has(queue, QueueFinding.Kind.CLIENT_REFUSED))),
             QUEUE.series(
                     "mqtt_dq_queue_outcome_problem",
                     "1 while outcome records are skipped, or cannot reach the outcome_queue",

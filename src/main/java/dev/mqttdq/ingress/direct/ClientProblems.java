@@ -44,7 +44,7 @@ public final class ClientProblems {
         add(client, warning, List.of(), nowNanos);
     }
 
-    /** @param flows the flows that it concerns; empty if it may concern any */
+    /** @param flows the flows that it concerns; empty if its topic matches none */
     public synchronized void add(String client, SourceWarning warning, List<String> flows, long nowNanos) {
         Map<Subject, Problem> group = groups.computeIfAbsent(
                 new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
@@ -72,11 +72,19 @@ public final class ClientProblems {
     /** The first of the {@link #recent} problems that degrades this flow; null if none does. */
     public synchronized @Nullable SourceWarning degrading(String flow, long nowNanos) {
         return visible(nowNanos)
-                .filter(problem -> problem.flows.isEmpty() || problem.flows.contains(flow))
+                .filter(problem -> problem.flows.contains(flow))
                 .map(Problem::warning)
                 .filter(SourceWarning::degraded)
                 .findFirst()
                 .orElse(null);
+    }
+
+    /** Whether a recent refusal may keep messages from a bridge: any but that of a subscription to a queue. */
+    synchronized boolean mayStopPublishers(long nowNanos) {
+        return visible(nowNanos)
+                .filter(problem -> problem.warning.degraded())
+                .anyMatch(problem ->
+                        problem.flows.isEmpty() || problem.warning.kind().equals(PUBLISH_REFUSED));
     }
 
     private Stream<Problem> visible(long nowNanos) {

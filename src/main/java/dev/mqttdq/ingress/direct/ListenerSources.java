@@ -95,6 +95,11 @@ public final class ListenerSources {
         return problems;
     }
 
+    /** A refusal that matches no bridge may be due to a wrong filter, or keep the client from publishing to one. */
+    public boolean bridgesMayMissMessages(long nowNanos) {
+        return problems.mayStopPublishers(nowNanos) && byFlow.keySet().stream().anyMatch(flow -> queueOf(flow) == null);
+    }
+
     /** In standby nothing runs, so clients have to use another instance. */
     public void setStandby(boolean standby) {
         this.standby = standby;

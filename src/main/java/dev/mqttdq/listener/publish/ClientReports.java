@@ -84,7 +84,12 @@ public final class ClientReports {
 
     /** @param closes whether the refusal closes the connection, so that the client is likely to repeat it for ever */
     public void refusedPublish(
-            String client, @Nullable String user, String topic, PublishRefusal refusal, boolean closes) {
+            String client,
+            @Nullable String user,
+            String topic,
+            List<Destination> route,
+            PublishRefusal refusal,
+            boolean closes) {
         Outcome outcome = refusal.outcome();
         Objects.requireNonNull(refused.get(outcome)).increment();
         String event = "refused a message for " + Printable.of(topic) + " from " + Printable.of(client)
@@ -102,8 +107,16 @@ public final class ClientReports {
                             refusal.advice(),
                             degraded,
                             !closes),
+                    flowsOf(route),
                     nanoTime.getAsLong());
         }
+    }
+
+    private static List<String> flowsOf(List<Destination> route) {
+        return route.stream()
+                .filter(one -> one.kind() != Destination.Kind.BROKER)
+                .map(one -> one.kind() == Destination.Kind.QUEUE ? ListenerSources.nameOfQueue(one.name()) : one.name())
+                .toList();
     }
 
     /** One client's refusals must not suppress the log lines of another. */

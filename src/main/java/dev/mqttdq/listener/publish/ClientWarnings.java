@@ -2,6 +2,7 @@ package dev.mqttdq.listener.publish;
 
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.lifecycle.Flows;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -11,25 +12,27 @@ import org.springframework.stereotype.Component;
 @Component
 final class ClientWarnings implements RuntimeWarnings {
 
-    private final ClientProblems problems;
+    private final ListenerSources sources;
     private final LongSupplier nanoTime;
 
     ClientWarnings(Flows flows, LongSupplier nanoTime) {
-        problems = flows.listenerSources().problems();
+        sources = flows.listenerSources();
         this.nanoTime = nanoTime;
     }
 
     @Override
     public List<String> warnings() {
-        return problems.recent(nanoTime.getAsLong()).stream()
+        return sources.problems().recent(nanoTime.getAsLong()).stream()
                 .map(problem -> problem.message() + ". " + problem.advice())
                 .toList();
     }
 
     @Override
     public boolean degradesStatus() {
-        return problems.recent(nanoTime.getAsLong()).stream()
-                .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING)
-                        || problem.kind().equals(ClientProblems.BROKER_UNREACHABLE));
+        long now = nanoTime.getAsLong();
+        return sources.bridgesMayMissMessages(now)
+                || sources.problems().recent(now).stream()
+                        .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING)
+                                || problem.kind().equals(ClientProblems.BROKER_UNREACHABLE));
     }
 }

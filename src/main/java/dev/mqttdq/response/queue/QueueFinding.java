@@ -32,6 +32,7 @@ public record QueueFinding(String kind, String severity, String message) {
         RETRYING(Severity.WARNING),
         GROUP_FAILING(Severity.WARNING),
         GROUP_CONTESTED(Severity.WARNING),
+        CLIENT_REFUSED(Severity.WARNING),
         OUTCOMES(Severity.WARNING),
         DEAD_LETTERS(Severity.WARNING),
         NO_CONSUMERS(Severity.NOTICE),

@@ -6,6 +6,7 @@ import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.response.ListenerView.LastRefusal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -19,10 +20,10 @@ class ClientRefusalsTest {
     void anotherClientIsLoggedAtOnceAndTheLogStaysBounded(CapturedOutput output) {
         ClientReports reports = new ClientReports(new ClientProblems(), new SimpleMeterRegistry(), () -> 0);
         for (int i = 0; i < 1_000; i++) {
-            reports.refusedPublish("stolen/" + i, "stolen", "flood/1", PublishRefusal.LOCKED_OUT, true);
+            reports.refusedPublish("stolen/" + i, "stolen", "flood/1", List.of(), PublishRefusal.LOCKED_OUT, true);
         }
 
-        reports.refusedPublish("pump/7", "pump", "typo/1", PublishRefusal.NO_RULE, false);
+        reports.refusedPublish("pump/7", "pump", "typo/1", List.of(), PublishRefusal.NO_RULE, false);
 
         assertThat(output.getOut()).contains("typo/1 from pump/7");
         assertThat(output.getOut().lines().filter(line -> line.contains("flood/1")))
