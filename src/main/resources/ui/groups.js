@@ -36,7 +36,7 @@ const BROKER = {
   groups: [
     ['TLS and credential files', /^(ssl\..*|.*_file)$/],
     ['Connection', /^(transport|path|proxy|connect.*|fallback_servers|primary_retry_s|max_reconnect_delay_s|max_bytes_per_second|clientid.*|topic_aliases|require_site_tags|proto_ver|keepalive_s)$/],
-    ['Subscriptions', /^(session_expiry_s|receive_maximum|max_packet_size|subscribe_qos|retain_handling|watch_drops)$/],
+    ['Subscriptions', /^(session_expiry_s|receive_maximum|max_packet_size|subscribe_qos|retain_handling|watch_drops|unsubscribe_delay)$/],
     ['Cloud provider', /^profile/],
   ],
 };
