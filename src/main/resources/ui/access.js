@@ -6,7 +6,7 @@
  *     password_file?: string, rules?: Rule[]}} ListenerSettings
  */
 /** @typedef {{username: string, clientid: string}} Account An empty user name is anonymous; an empty ID is any. */
-/** @typedef {{name: string, topic_filter: string, group_levels?: number, consumers?: string}} Queue */
+/** @typedef {{name: string, topic_filter: string, group_levels: number, consumers?: string}} Queue */
 
 const PLACEHOLDERS = /\$\{(?:username|clientid)\}/g;
 

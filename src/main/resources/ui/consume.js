@@ -63,7 +63,9 @@ export function DeviceGuide({queue, settings, source, readOnly}) {
   }
   const missing = missingForDevices(settings, queue);
   const filter = deviceLevels(queue, 'DEVICE').map((level, index) => level === '+' && index < queue.group_levels ? 'LEVEL' : level).join('/');
-  const device = {username: missing.user || hasAccounts(settings) ? 'DEVICE' : '', clientid: 'DEVICE', topic: filter};
+  // The device's own client ID would also end its session.
+  const needsClientId = /clientid/.test(JSON.stringify(settings.rules ?? []));
+  const device = {username: missing.user || hasAccounts(settings) ? 'DEVICE' : '', clientid: needsClientId ? 'DEVICE' : '', topic: filter};
   const place = readOnly ? html`<code>${source}</code>` : html`the <a href="#/config/listener">listener's form</a>`;
   return html`
     <details class="card settings guide" aria-label="Connect a device" open=${missing.user || missing.rule || queue.stats.delivered === 0}>

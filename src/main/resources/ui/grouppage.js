@@ -63,15 +63,15 @@ export function GroupPage({queue, group, act}) {
  * A later login may have come with a correction.
  *
  * @param {Refusal} refusal
- * @param {Activity} activity
+ * @param {Activity} [activity]
  */
-const isCurrent = ({at}, {last_login: login}) => !login || new Date(at) >= new Date(login);
+const isCurrent = ({at}, activity) => new Date(at) >= new Date(activity?.last_login ?? 0);
 
 /** @param {{refusal: Refusal, view: View, queue: string}} props */
 function RefusalAdvice({refusal: {action, username, topic, reason}, view, queue}) {
   const form = html`<a href="#/config/listener">users and rules</a>`;
   if (action === 'login') {
-    const lacksAccount = username === view.device && !view.activity.has_account;
+    const lacksAccount = username === view.device && !view.activity?.has_account;
     return html`<p class="reason partial">The last login was refused: ${reason}. ${lacksAccount && `No password is set for ${username}. `}
       Compare the device's credentials with the ${form}.</p>`;
   }

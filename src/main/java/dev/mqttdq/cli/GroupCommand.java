@@ -138,7 +138,7 @@ final class GroupCommand implements Runnable {
     /** As text if it is printable ASCII. */
     private static String correlation(@Nullable String base64) {
         if (base64 == null) {
-            return Formats.NONE;
+            return "";
         }
         String text = new String(Base64.getDecoder().decode(base64), StandardCharsets.ISO_8859_1);
         return shortened(text.matches("\\p{Print}*") ? text : "base64:" + base64);
