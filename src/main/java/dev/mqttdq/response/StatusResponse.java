@@ -1,7 +1,6 @@
 package dev.mqttdq.response;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.mqttdq.response.queue.QueueProblem;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;

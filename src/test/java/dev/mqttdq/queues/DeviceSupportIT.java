@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.QueueProblem;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.StatusResponse;
 import dev.mqttdq.response.queue.GroupView;
-import dev.mqttdq.response.queue.QueueProblem;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;

@@ -14,8 +14,8 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.response.ClusterStatus;
+import dev.mqttdq.response.QueueProblem;
 import dev.mqttdq.response.StatusResponse;
-import dev.mqttdq.response.queue.QueueProblem;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -167,7 +167,7 @@ class PluginApiController {
 
     private List<QueueProblem> ownQueueProblems() {
         return QueueProblem.mostSerious(queues.own().stream()
-                .flatMap(queue -> QueueProblem.of(queue.definition().name(), queue.stats()).stream()));
+                .flatMap(queue -> queue.stats().asProblemOf(queue.definition().name()).stream()));
     }
 
     @GetMapping("/metrics")

@@ -1,7 +1,9 @@
 package dev.mqttdq.response.queue;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.mqttdq.response.QueueProblem;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -58,6 +60,12 @@ public record QueueStats(
 
     public boolean hasCriticalProblem() {
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));
+    }
+
+    public Optional<QueueProblem> asProblemOf(String queue) {
+        QueueFinding.Severity severity =
+                hasCriticalProblem() ? QueueFinding.Severity.CRITICAL : QueueFinding.Severity.WARNING;
+        return Optional.ofNullable(problem).map(text -> new QueueProblem(queue, severity.label(), text));
     }
 
     /** Whether a consumer hangs, or a message keeps failing. */
