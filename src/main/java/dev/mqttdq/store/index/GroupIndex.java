@@ -97,6 +97,16 @@ public final class GroupIndex {
         return byName.isEmpty() || budget.hasRoom(GROUP_BYTES + MESSAGE_BYTES);
     }
 
+    /** Whether it is large enough to take memory from other indexes. */
+    public boolean exceedsReserve() {
+        return budget.exceedsReserve();
+    }
+
+    /** Whether it holds memory that other indexes may soon need. */
+    public boolean crowdsOthers() {
+        return budget.exceedsReserve() && budget.isScarce();
+    }
+
     /** Adds a message, whose offset must be the highest so far. It joins the end of its group when it is due. */
     public void add(long offset, String name, long arrivedAtMillis, long dueMillis) {
         // Gives the same order when the index is rebuilt later.

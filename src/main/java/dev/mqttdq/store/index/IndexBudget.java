@@ -16,10 +16,12 @@ public final class IndexBudget {
 
     private final AtomicLong freeBytes;
     private final long reserveBytes;
+    private final long headroomBytes;
 
     public IndexBudget(long bytes) {
         freeBytes = new AtomicLong(bytes);
         reserveBytes = bytes / RESERVE_DIVISOR;
+        headroomBytes = bytes / 4;
     }
 
     /** The part of one index. Not thread-safe. */
@@ -31,6 +33,15 @@ public final class IndexBudget {
         boolean hasRoom(long bytes) {
             long overdraft = usedBytes + bytes <= reserveBytes ? FULL_RESERVES * reserveBytes : 0;
             return bytes <= freeBytes.get() + overdraft;
+        }
+
+        boolean exceedsReserve() {
+            return usedBytes > reserveBytes;
+        }
+
+        /** Whether all indexes together use over three quarters of the budget. */
+        boolean isScarce() {
+            return freeBytes.get() < headroomBytes;
         }
 
         void acquire(long bytes) {

@@ -43,6 +43,9 @@ final class LimitEnforcer {
 
     private long evictingBytes;
 
+    /** The last message that stopped {@link #trimHistory}, so that it is not decoded in every step. */
+    private long untrimmableOffset = GroupIndex.NONE;
+
     LimitEnforcer(PartitionContent content, InstantSource clock, PartitionSettings settings) {
         this.content = content;
         this.clock = clock;
@@ -126,6 +129,7 @@ final class LimitEnforcer {
             earliestArrival = oldest == null ? Long.MAX_VALUE : oldest.arrivedAtMillis();
         }
         left -= dropGroupExcess(left);
+        left -= trimHistory(left);
         if (!waitsWhenFull && isOverLimit()) {
             left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit());
         }
@@ -149,6 +153,30 @@ final class LimitEnforcer {
         return dropped;
     }
 
+    /** With a group limit, outcome records are a history. Its oldest give way before the shared index stops a queue. */
+    private int trimHistory(int max) {
+        GroupIndex groups = limitedGroups();
+        if (groups == null || !groups.crowdsOthers()) {
+            return 0;
+        }
+        return content.dropOldest(DropReason.GROUP_LIMIT, max, oldest -> groups.crowdsOthers() && isOutcome(oldest));
+    }
+
+    private @Nullable GroupIndex limitedGroups() {
+        return limits.maxGroupMessages() == Long.MAX_VALUE
+                ? null
+                : content.indexes().groups();
+    }
+
+    private boolean isOutcome(StoredRecord record) {
+        StoredMessage stored = record.offset() == untrimmableOffset ? null : content.decode(record);
+        if (stored != null && stored.message().hasOutcomeType()) {
+            return true;
+        }
+        untrimmableOffset = record.offset();
+        return false;
+    }
+
     private boolean isOverLimit() {
         return content.totals().messages() - evicting.size() > limits.maxMessages()
                 || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
@@ -164,6 +192,10 @@ final class LimitEnforcer {
         long wait = content.indexes().waitNanos();
         if (!canEvict()) {
             return wait;
+        }
+        GroupIndex groups = limitedGroups();
+        if (groups != null && groups.exceedsReserve()) {
+            wait = Math.min(wait, PartitionIndexes.BUDGET_CHECK_NANOS);
         }
         return unfinished ? 0 : Math.min(wait, nanosUntil(tooOldAt(earliestArrival), clock));
     }

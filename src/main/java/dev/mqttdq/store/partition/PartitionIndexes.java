@@ -38,8 +38,8 @@ final class PartitionIndexes {
 
     private static final long BYTES_PER_STEP = 4L << 20;
 
-    /** How often a full group index checks whether another partition has freed memory. */
-    private static final long BUDGET_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
+    /** How often a group index checks whether another partition has freed memory, or needs some. */
+    static final long BUDGET_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final PartitionContext context;
     private final PartitionContent content;

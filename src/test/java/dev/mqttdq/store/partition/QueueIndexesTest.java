@@ -2,6 +2,7 @@ package dev.mqttdq.store.partition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -38,6 +39,10 @@ class QueueIndexesTest extends EngineContract {
     private static final long ANY = Long.MAX_VALUE;
     private static final PartitionSettings PLAIN = settings(QueueLimits.NONE);
     private static final PartitionSettings GROUPED = PLAIN.groupedBy(1);
+    private static final PartitionSettings LIMITED_GROUPS =
+            settings(new QueueLimits(ANY, ANY, ANY, null, 20)).groupedBy(1);
+    private static final MessageProperties OUTCOME =
+            new MessageProperties(1, null, BridgeMessage.OUTCOME_TYPE, null, null, List.of());
     private static final PartitionSettings LAST_VALUE = PartitionSettings.ofQueue(true, false, QueueLimits.NONE);
 
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
@@ -340,5 +345,46 @@ class QueueIndexesTest extends EngineContract {
             QueueFixture.await(more.get(2));
             assertThat(consume(queue, 3)).containsExactly("2", "3", "4");
         }
+    }
+
+    @Test
+    void aHistoryLeavesRoomInTheIndexForCommands() {
+        PartitionQueues queues = withIndexedKeys(1_000);
+        try (QueueFixture history = QueueFixture.open(directory.resolve("history"), LIMITED_GROUPS, queues);
+                QueueFixture commands = QueueFixture.open(directory.resolve("commands"), LIMITED_GROUPS, queues)) {
+            appendToGroups(history, 1_000, OUTCOME);
+            // More than the free quarter, so the idle history has to shrink further.
+            appendToGroups(commands, 300, MessageProperties.NONE);
+
+            assertThat(commands.take(300)).hasSize(300);
+            await().untilAsserted(() -> {
+                long kept = history.settledSnapshot().messages();
+                assertThat(kept).isBetween(100L, 150L);
+                assertThat(history.counters.drop(DropReason.REPLACED)).isEqualTo(1_000 - kept);
+            });
+            assertThat(texts(QueueFixture.await(history.queue.browse(0, 1_000, ANY))))
+                    .endsWith("999");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFullIndexTrimsNeitherCommandsNorOutcomesWithoutAGroupLimit(boolean outcomes) {
+        try (QueueFixture queue =
+                QueueFixture.open(directory, outcomes ? GROUPED : LIMITED_GROUPS, withIndexedKeys(50))) {
+            appendToGroups(queue, 100, outcomes ? OUTCOME : MessageProperties.NONE);
+
+            assertThat(queue.settledSnapshot().problem()).contains("group index is full");
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(100);
+        }
+    }
+
+    private void appendToGroups(QueueFixture queue, int groups, MessageProperties properties) {
+        IntStream.range(0, groups)
+                .mapToObj(Integer::toString)
+                .map(group -> queue.appendAsync(new BridgeMessage(
+                        group + "/cmd", group.getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, now.get(), properties)))
+                .toList()
+                .forEach(QueueFixture::await);
     }
 }
