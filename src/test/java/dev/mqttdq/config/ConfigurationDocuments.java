@@ -351,7 +351,8 @@ final class ConfigurationDocuments {
                     put(properties, alias, aliasSchema(key, setting));
                 }
             });
-            if (setting.required()) {
+            // An outcome queue may omit its filter.
+            if (setting.required() && !key.equals("topic_filter")) {
                 required.add(key);
             }
         });

@@ -3,6 +3,7 @@ package dev.mqttdq.config.binding;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -251,7 +253,7 @@ public final class SettingsReader {
 
     private Map<String, Object> items(Setting setting, Map<String, Object> raw, String path) {
         Map<String, Object> items = new TreeMap<>();
-        raw.forEach((name, item) -> {
+        (path.endsWith("declare") ? withOutcomeQueueDefaults(raw, path) : raw).forEach((name, item) -> {
             String key = SettingsTree.item(path, name);
             Object read = setting.below() == null
                     ? value(setting, item.equals("") ? null : item, key, name)
@@ -263,6 +265,25 @@ public final class SettingsReader {
             items.put(name, Objects.requireNonNull(read));
         });
         return Collections.unmodifiableMap(items);
+    }
+
+    /** An outcome queue without a filter holds records of any topic, and subscribes nowhere. */
+    private Map<String, Object> withOutcomeQueueDefaults(Map<String, Object> declared, String path) {
+        Map<String, Object> queues = new LinkedHashMap<>(declared);
+        for (Object queue : declared.values()) {
+            String name =
+                    SettingsTree.map(queue).getOrDefault("outcome_queue", "").toString();
+            Map<String, Object> target = new HashMap<>(SettingsTree.map(queues.get(name)));
+            if (queues.containsKey(name) && !target.containsKey("topic_filter")) {
+                target.put("topic_filter", "#");
+                Object source = target.put("source", MessageQueueSettings.NO_SOURCE);
+                if (source != null && !source.equals(MessageQueueSettings.NO_SOURCE)) {
+                    findings.warn(SettingsTree.item(path, name) + ".source has no effect without topic_filter");
+                }
+                queues.put(name, target);
+            }
+        }
+        return queues;
     }
 
     private Object broker(Object name, String key, String bridge) {

@@ -19,7 +19,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * The settings of one message queue: which messages it stores and how it dispatches them.
  *
  * @param name its key in {@code queues.declare}, or the name it was created with
- * @param topicFilter Topic filter of the messages to store. Cannot be changed.
+ * @param topicFilter Topic filter of the messages to store. Cannot be changed. A declared
+ *     {@code outcome_queue} may omit it, which means {@code #} with {@code source = "(none)"}.
  * @param lastValue Whether a new message replaces the unconsumed one with the same key. Cannot be changed.
  * @param keyExpression Expression for a message's key in a last-value queue. If {@code from_property} is set, the
  *     default is {@code message.from}.
@@ -57,7 +58,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
  *     or why it was dropped.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
- * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. Unset:
+ * @param source Where messages come from: {@code local}, {@code listener}, a name in <code>remotes</code>, or
+ *     {@code (none)} for a queue that only receives outcomes or dead letters. Unset:
  *     {@code local}, by default {@code localhost:1883}. A queue that is created at runtime gets {@code listener} if
  *     another bridge or queue has that source, and nothing sets or uses {@code local}.
  */
@@ -136,6 +138,9 @@ public record MessageQueueSettings(
         QUEUE
     }
 
+    /** The source of a queue that no MQTT client can publish to. No remote can have this name. */
+    public static final String NO_SOURCE = "(none)";
+
     static final String NAME_PATTERN = "[0-9A-Za-z][0-9A-Za-z._-]{0,255}";
 
     /** The pattern for user-chosen queue names. */
@@ -187,6 +192,10 @@ public record MessageQueueSettings(
 
     public boolean waitsWhenFull() {
         return whenFull == StorageSettings.WhenFull.WAIT;
+    }
+
+    public boolean hasSource() {
+        return !NO_SOURCE.equals(source);
     }
 
     public String sourceName() {

@@ -82,11 +82,12 @@ public final class OutcomeRules {
             MessageQueueSettings target = declared.get(queue.outcomeQueue());
             if (target == null) {
                 findings.warn(path + KEY + " names no declared queue, so outcomes wait until it exists; declare it");
-            } else if (new FilterLevels(target.topicFilter().value())
-                    .overlaps(new FilterLevels(queue.topicFilter().value()))) {
-                findings.warn(
-                        path + KEY
-                                + " names a queue that also stores the messages themselves; give that queue an unused topic_filter");
+            } else if (target.hasSource()
+                    && queue.hasSource()
+                    && new FilterLevels(target.topicFilter().value())
+                            .overlaps(new FilterLevels(queue.topicFilter().value()))) {
+                findings.warn(path + KEY
+                        + " names a queue that also stores the messages themselves; remove that queue's topic_filter");
             }
         });
     }

@@ -116,7 +116,7 @@ public final class SourceRules {
         if (!queue.waitsWhenFull()) {
             return broken;
         }
-        if (!configuration.isListener(queue.sourceName())) {
+        if (queue.hasSource() && !configuration.isListener(queue.sourceName())) {
             broken.put("when_full", WAIT_NEEDS_LISTENER);
         } else if (queue.lastValue()) {
             broken.put(
@@ -149,6 +149,9 @@ public final class SourceRules {
      * @param declared false for a queue that was created at runtime
      */
     public static Optional<String> problem(Configuration configuration, MessageQueueSettings queue, boolean declared) {
+        if (!queue.hasSource()) {
+            return Optional.empty();
+        }
         if (configuration.isListener(queue.sourceName())) {
             return Optional.of(
                             "can be listener in a disk cluster only if the queue is declared in the configuration, because every instance must know its filter")

@@ -37,7 +37,7 @@ public record CommonQueueSettings(
         BrokerSettings broker = problem.isEmpty() ? configuration.broker(name) : null;
         ClusterSettings cluster = configuration.cluster();
         return new CommonQueueSettings(
-                configuration.isListener(name) ? SettingsReader.LISTENER : broker,
+                configuration.isListener(name) || !queue.settings().hasSource() ? SettingsReader.LISTENER : broker,
                 new Instance(configuration.nodeName(), cluster.enabled() ? cluster.shareGroup() : null),
                 new Publisher(
                         configuration.queues().fromProperty(),
@@ -57,7 +57,7 @@ public record CommonQueueSettings(
      */
     public LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
         Selection wanted = Selection.of(definition.settings().topicFilter());
-        if (source == null || source.isListener()) {
+        if (source == null || source.isListener() || !definition.settings().hasSource()) {
             // Without a source, the listener routes nothing to the queue, which still delivers its backlog.
             return LocalSubscription.ofListener(
                     ListenerSources.nameOfQueue(definition.name()), SettingsReader.LISTENER, wanted);

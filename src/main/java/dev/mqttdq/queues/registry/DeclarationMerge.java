@@ -80,7 +80,10 @@ final class DeclarationMerge {
 
     /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */
     private MessageQueueSettings applicable(MessageQueueSettings wanted, MessageQueueSettings current) {
-        if (current.topicFilter().equals(wanted.topicFilter()) && current.lastValue() == wanted.lastValue()) {
+        // Without a source, the filter selects no messages.
+        boolean filterFits =
+                current.topicFilter().equals(wanted.topicFilter()) || !current.hasSource() || !wanted.hasSource();
+        if (filterFits && current.lastValue() == wanted.lastValue()) {
             return wanted;
         }
         if (current.lastValue() == wanted.lastValue()
