@@ -1,17 +1,20 @@
 package dev.mqttdq.config;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * One reading of a password file in mosquitto's format: a line {@code name:hash} for each user, and comments that begin
@@ -36,6 +39,7 @@ public final class PasswordFile {
     private long lineNumber;
     private long badLines;
     private boolean tooLarge;
+    private boolean hasAnyHash;
 
     private PasswordFile(Map<String, String> previous, int maxUsers) {
         this.previous = previous;
@@ -44,10 +48,14 @@ public final class PasswordFile {
 
     /** @param previous earlier {@link #hashes}; unchanged ones are shared, and not validated again */
     public static PasswordFile read(Path file, Map<String, String> previous, int maxUsers) throws IOException {
-        PasswordFile result = new PasswordFile(previous, maxUsers);
         try (InputStream in = RegularFile.open(file)) {
-            result.readLines(in);
+            return read(in, previous, maxUsers);
         }
+    }
+
+    public static PasswordFile read(InputStream in, Map<String, String> previous, int maxUsers) throws IOException {
+        PasswordFile result = new PasswordFile(previous, maxUsers);
+        result.readLines(in);
         result.finish();
         return result;
     }
@@ -59,6 +67,16 @@ public final class PasswordFile {
 
     public List<String> warnings() {
         return List.copyOf(warnings);
+    }
+
+    /** The first few of these user names, for a message. */
+    public static String listed(Collection<String> users) {
+        String first = users.stream()
+                .sorted()
+                .limit(MAX_LISTED_LINES)
+                .map(Printable::of)
+                .collect(Collectors.joining(", "));
+        return users.size() > MAX_LISTED_LINES ? first + " and " + (users.size() - MAX_LISTED_LINES) + " more" : first;
     }
 
     /** Whether it locks out more than a few users. */
@@ -119,6 +137,7 @@ public final class PasswordFile {
 
     private void addUser(String name, String written) {
         String hash = written.startsWith("$2") ? BCRYPT + written : written;
+        hasAnyHash |= written.startsWith("$") || written.startsWith("{");
         String known = previous.get(name);
         if (known != null && known.equals(hash)) {
             hash = known;
@@ -156,7 +175,11 @@ public final class PasswordFile {
             warnings.add(KEY + " is too large for a heap that holds " + maxUsers + " users, so those from line "
                     + lineNumber + " on are locked out; raise -Xmx");
         }
-        if (hashes.isEmpty()) {
+        // With -U, mosquitto_passwd would also hash the hashes.
+        if (!hasAnyHash && !lockedOut.isEmpty()) {
+            warnings.add(
+                    KEY + " has no hashes; if its passwords are plain text, convert it once with mosquitto_passwd -U");
+        } else if (hashes.isEmpty()) {
             warnings.add(KEY + " has no users, so nobody can log in with it; add them with mosquitto_passwd");
         }
     }

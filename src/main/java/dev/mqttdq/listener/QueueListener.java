@@ -376,7 +376,8 @@ public final class QueueListener
         if (file == null || file.equals(open)) {
             return;
         }
-        PasswordFileUsers users = new PasswordFileUsers(file, environment.nanoTime());
+        PasswordFileUsers users =
+                new PasswordFileUsers(file, name -> settings.get().users().containsKey(name), environment.nanoTime());
         synchronized (this) {
             access = new Access(wanted, peerPassword, users);
         }

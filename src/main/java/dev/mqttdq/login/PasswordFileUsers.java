@@ -1,18 +1,25 @@
 package dev.mqttdq.login;
 
 import dev.mqttdq.config.PasswordFile;
+import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The users of a password file that may be rewritten in place. New and changed hashes apply at the next poll, because a
  * partly written hash is never valid. A missing user may just not be written yet, so a removal waits until the file has
- * stopped changing. An unreadable file counts as empty.
+ * stopped changing. A file that keeps changing can remove only a few users. An unreadable file counts as empty.
  *
  * <p>One thread polls, and any thread may read.
  */
@@ -35,12 +42,26 @@ public final class PasswordFileUsers {
     /** A file that never stops changing must not keep a revoked user. */
     private static final Duration MAX_REMOVAL_DELAY = Duration.ofMinutes(1);
 
+    /** If a changing file lacks more users than this, every read may have caught it half written. */
+    private static final int FEW_USERS = 10;
+
+    /** Bounds the copy of the file to an eighth of the heap. */
+    private static final int COPIED_BYTES_PER_USER = 256;
+
+    private static final int COPY_STEP_BYTES = 64 << 10;
+    private static final int COPY_ATTEMPTS = 5;
+
+    private static final String REMOVALS_WAIT = PasswordFile.KEY
+            + " keeps changing, so the users who are missing from it can still log in; leave it unchanged for 10 s";
+
     private final Path file;
+    private final Predicate<String> isConfigured;
     private final LongSupplier nanoTime;
 
     private volatile Map<String, String> hashes = Map.of();
     private volatile List<String> warnings = List.of();
     private volatile boolean locksOutMany;
+    private volatile boolean removalsWait;
 
     /** The users who still have their hash although the file lacks them. */
     private Map<String, Long> missingSinceNanos = Map.of();
@@ -49,8 +70,13 @@ public final class PasswordFileUsers {
     private Map<String, Object> attributes = Map.of();
     private long changedAtNanos;
 
-    /** Reads the file. */
-    public PasswordFileUsers(Path file, LongSupplier nanoTime) {
+    /**
+     * Reads the file.
+     *
+     * @param isConfigured whether a name is in {@code listener.users}, which overrides the file
+     */
+    public PasswordFileUsers(Path file, Predicate<String> isConfigured, LongSupplier nanoTime) {
+        this.isConfigured = isConfigured;
         this.file = file;
         this.nanoTime = nanoTime;
         poll();
@@ -69,7 +95,9 @@ public final class PasswordFileUsers {
     }
 
     public List<String> warnings() {
-        return warnings;
+        return removalsWait
+                ? Stream.concat(warnings.stream(), Stream.of(REMOVALS_WAIT)).toList()
+                : warnings;
     }
 
     /** Returns whether a user may have been removed, or may have another hash. */
@@ -80,7 +108,7 @@ public final class PasswordFileUsers {
         Duration quiet = missingSinceNanos.isEmpty() || oneOfMany ? QUIET_FOR_ONE_USER : QUIET_FOR_SEVERAL_USERS;
         boolean settled = now - changedAtNanos >= quiet.toNanos();
         boolean removed = removeMissing(settled ? Duration.ZERO : MAX_REMOVAL_DELAY, now);
-        if (settled || removed) {
+        if (settled || (removed && missingSinceNanos.isEmpty())) {
             report();
         }
         return reread || removed;
@@ -88,23 +116,24 @@ public final class PasswordFileUsers {
 
     private boolean readIfChanged(long now) {
         try {
-            Map<String, Object> before = readAttributes();
-            if (before.equals(attributes) && !mayHideChange(now)) {
-                return false;
+            for (int attempt = 0; attempt < COPY_ATTEMPTS; attempt++) {
+                Map<String, Object> before = readAttributes();
+                if (before.equals(attributes) && !mayHideChange(now)) {
+                    return false;
+                }
+                PasswordFile content = readUnlessChanging(before);
+                if (content == null || !before.equals(attributes)) {
+                    changedAtNanos = now;
+                }
+                if (content != null) {
+                    attributes = before;
+                    pendingWarnings = content.warnings();
+                    locksOutMany = content.locksOutMany();
+                    replace(content.hashes(), now);
+                    return true;
+                }
             }
-            PasswordFile content = PasswordFile.read(file, hashes, MemoryBudget.OF_PROCESS.passwordFileUsers());
-            if (!before.equals(attributes)) {
-                changedAtNanos = now;
-            }
-            // A read during a rewrite could join the name of one version with a hash of the other.
-            if (!before.equals(readAttributes())) {
-                return false;
-            }
-            attributes = before;
-            pendingWarnings = content.warnings();
-            locksOutMany = content.locksOutMany();
-            replace(content.hashes(), now);
-            return true;
+            return false;
         } catch (IOException e) {
             // The path may come from a secret variable.
             String cause = CredentialFiles.cause(e).replace(file.toString(), "it");
@@ -117,6 +146,32 @@ public final class PasswordFileUsers {
             }
             return false;
         }
+    }
+
+    /**
+     * Null after a read during a rewrite, which could join the name of one version with a hash of the other. The bytes
+     * are copied first, because parsing can take longer than the time between two rewrites.
+     */
+    private @Nullable PasswordFile readUnlessChanging(Map<String, Object> before) throws IOException {
+        int maxUsers = MemoryBudget.OF_PROCESS.passwordFileUsers();
+        long size = (Long) Objects.requireNonNull(before.get("size"));
+        if (size > Math.min((long) maxUsers * COPIED_BYTES_PER_USER, Integer.MAX_VALUE / 2)) {
+            PasswordFile content = PasswordFile.read(file, hashes, maxUsers);
+            return before.equals(readAttributes()) ? content : null;
+        }
+        byte[] copy = new byte[(int) size];
+        try (InputStream in = RegularFile.open(file)) {
+            // A single read would leave a direct buffer of the file's size with this thread.
+            for (int at = 0; at < copy.length; at += COPY_STEP_BYTES) {
+                int length = Math.min(COPY_STEP_BYTES, copy.length - at);
+                if (in.readNBytes(copy, at, length) < length) {
+                    return null;
+                }
+            }
+        }
+        return before.equals(readAttributes())
+                ? PasswordFile.read(new ByteArrayInputStream(copy), hashes, maxUsers)
+                : null;
     }
 
     /** Follows links, which is how Kubernetes replaces a Secret. */
@@ -133,11 +188,16 @@ public final class PasswordFileUsers {
 
     private void replace(Map<String, String> next, long now) {
         Map<String, Long> missing = new HashMap<>();
+        List<String> changed = new ArrayList<>();
         hashes.forEach((name, hash) -> {
-            if (next.putIfAbsent(name, hash) == null) {
+            String nextHash = next.putIfAbsent(name, hash);
+            if (nextHash == null) {
                 missing.put(name, missingSinceNanos.getOrDefault(name, now));
+            } else if (!nextHash.equals(hash)) {
+                changed.add(name);
             }
         });
+        warnIfConfigured(changed);
         missingSinceNanos = missing;
         hashes = next;
     }
@@ -147,7 +207,13 @@ public final class PasswordFileUsers {
                 .filter(user -> now - user.getValue() >= delay.toNanos())
                 .map(Map.Entry::getKey)
                 .toList();
-        if (due.isEmpty()) {
+        boolean many = due.size() > FEW_USERS || (!due.isEmpty() && due.size() == hashes.size());
+        boolean waits = many && now - changedAtNanos < QUIET_FOR_ONE_USER.toNanos();
+        if (waits && !removalsWait) {
+            log.warn(REMOVALS_WAIT);
+        }
+        removalsWait = waits;
+        if (due.isEmpty() || waits) {
             return false;
         }
         Map<String, String> next = new HashMap<>(hashes);
@@ -155,7 +221,18 @@ public final class PasswordFileUsers {
         due.forEach(missingSinceNanos::remove);
         hashes = next;
         log.info("{}: removed {} of {} users", PasswordFile.KEY, due.size(), due.size() + next.size());
+        warnIfConfigured(due);
         return true;
+    }
+
+    private void warnIfConfigured(List<String> revoked) {
+        List<String> remaining = revoked.stream().filter(isConfigured).toList();
+        if (!remaining.isEmpty()) {
+            log.warn(
+                    "{} has changed, but {} can still log in through listener.users; remove the name there too",
+                    PasswordFile.KEY,
+                    PasswordFile.listed(remaining));
+        }
     }
 
     private void report() {

@@ -12,13 +12,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 class PasswordFileUsersTest {
 
@@ -36,7 +41,7 @@ class PasswordFileUsersTest {
     @BeforeEach
     void start(@TempDir Path directory) {
         file = WholeFile.write(directory.resolve("passwords"), A + B + C);
-        users = new PasswordFileUsers(file, () -> now);
+        users = new PasswordFileUsers(file, "c"::equals, () -> now);
     }
 
     @ParameterizedTest
@@ -168,5 +173,53 @@ class PasswordFileUsersTest {
             now += PasswordFileUsers.POLL_INTERVAL.toNanos();
             users.poll();
         }
+    }
+
+    @Test
+    void aFileThatIsAlwaysCaughtInARewriteRemovesNobody() {
+        for (int second = 0; second < 100; second++) {
+            write("#".repeat(second), 1);
+        }
+
+        assertThat(present()).hasSize(3);
+        assertThat(users.warnings()).singleElement().asString().contains("keeps changing", "can still log in");
+        write(A + B + C, 1);
+        assertThat(users.warnings()).isEmpty();
+    }
+
+    @Test
+    void oneUserIsRevokedAmongPartialReadsAndManyAtTheNextPause() {
+        String fleet = IntStream.range(0, 50).mapToObj(i -> i + B).collect(Collectors.joining());
+        write(A + B + fleet + C, 1);
+        for (int second = 0; second <= 60; second++) {
+            write(second % 3 == 1 ? A + fleet + C : A + "#".repeat(second), 1);
+        }
+        assertThat(present()).containsExactly("a", "c");
+
+        for (int second = 0; second < 100; second++) {
+            write(A + "\n".repeat(second), 1);
+        }
+        assertThat(present()).containsExactly("a", "c");
+        poll(2);
+        assertThat(present()).containsExactly("a");
+    }
+
+    @Test
+    void namesTheRemedyForPlainTextPasswords() {
+        write("a:hunter2\nb:hunter2\n", 12);
+        assertThat(users.warnings()).anyMatch(warning -> warning.contains("mosquitto_passwd -U"));
+
+        // That option would hash the hashes too.
+        write(A + "b:hunter2\n", 12);
+        assertThat(users.warnings()).isNotEmpty().noneMatch(warning -> warning.contains("-U"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @ExtendWith(OutputCaptureExtension.class)
+    void logsThatARevokedUserStaysInTheConfiguration(boolean removed, CapturedOutput output) {
+        write(removed ? A : A + "c:" + BCRYPT, 12);
+
+        assertThat(output).contains("but c can still log in through listener.users");
     }
 }
