@@ -1,16 +1,23 @@
 package dev.mqttdq.config.reload;
 
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.PasswordFile;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
+import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.validation.DefeatedDenyRules;
 import dev.mqttdq.config.value.ClientPlaceholders;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.slf4j.event.Level;
 
 /**
  * How a new configuration widens access to the listener. An earlier version of the file also brings back the users and
@@ -50,6 +57,42 @@ public record AccessChanges(
             notices.add("The listener will no longer require client certificates");
         }
         return new AccessChanges(added, changed, widened(before, after), notices);
+    }
+
+    /** Warns of the users who leave {@code listener.users}, but are in the password file. */
+    static Optional<Notice> remainingLogins(Configuration before, Configuration after) {
+        Listener former = before.queues().listener();
+        Listener next = after.queues().listener();
+        List<String> removed = former.users().keySet().stream()
+                .filter(user -> !next.users().containsKey(user))
+                .toList();
+        List<String> inFile = removed.isEmpty() ? List.of() : CredentialFiles.inPasswordFile(after, removed);
+        if (inFile.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Notice(
+                Level.WARN,
+                "listener.users loses a name, but " + PasswordFile.listed(inFile) + " can still log in through "
+                        + PasswordFile.KEY + "; to revoke the login, remove it there too"));
+    }
+
+    /** Warns that a change through the API revokes nothing at the other instances of a cluster. */
+    static Optional<Notice> remainingAtPeers(Configuration before, Configuration after) {
+        Listener former = before.queues().listener();
+        Listener next = after.queues().listener();
+        List<String> revoked = former.users().entrySet().stream()
+                .filter(user -> !user.getValue().equals(next.users().get(user.getKey())))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!after.cluster().enabled() || former.equals(next)) {
+            return Optional.empty();
+        }
+        String effect = revoked.isEmpty()
+                ? "the other instances keep their users and rules"
+                : PasswordFile.listed(revoked) + " can still log in at the other instances with the old password";
+        return Optional.of(new Notice(
+                Level.WARN,
+                "listener changes only in this instance's file, so " + effect + "; apply the change to each instance"));
     }
 
     private static List<String> widened(Listener before, Listener after) {

@@ -404,6 +404,7 @@ public final class ConfigurationService
         ConfigurationDiff diff = ConfigurationDiff.between(before, loaded);
         properties.update(state().next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of())));
         log.info("configuration generation {}: {}", state().generation(), diff);
+        AccessChanges.remainingLogins(before, loaded).ifPresent(Notice::log);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         List<Problem> failures = new ArrayList<>();

@@ -227,8 +227,10 @@ public final class ConfigurationWriter {
                 log.warn("Cannot write the configuration file", e);
                 throw new NotWritableException("Cannot write the configuration file: " + e);
             }
+            Configuration before = service.current();
             Stream<Notice> problems =
                     service.reloadNow().problems().stream().map(problem -> new Notice(Level.ERROR, problem.toString()));
+            AccessChanges.remainingAtPeers(before, service.current()).ifPresent(Notice::log);
             return new Change(
                     service.state().generation(),
                     change.diff(),
@@ -382,6 +384,8 @@ public final class ConfigurationWriter {
             }
         }
         List<Notice> notices = new ArrayList<>(next.notices());
+        AccessChanges.remainingLogins(service.current(), next).ifPresent(notices::add);
+        AccessChanges.remainingAtPeers(service.current(), next).ifPresent(notices::add);
         if (overwritesEdit()) {
             notices.add(new Notice(
                     Level.WARN,

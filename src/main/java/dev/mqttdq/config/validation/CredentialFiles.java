@@ -29,6 +29,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -65,14 +66,39 @@ public final class CredentialFiles {
         CredentialFiles files = new CredentialFiles(configuration);
         configuration.brokers().forEach(files::checkBroker);
         files.checkListener(configuration.queues().listener().ssl());
-        files.load(
-                        PASSWORD_FILE,
-                        configuration.queues().listener().passwordFile(),
-                        file -> PasswordFile.read(file, Map.of(), MemoryBudget.OF_PROCESS.passwordFileUsers())
-                                .warnings())
-                .orElse(List.of())
-                .forEach(warning -> files.notices.add(new Notice(Level.WARN, warning)));
+        files.loadPasswordFile().ifPresent(files::checkPasswordFile);
         return files.notices;
+    }
+
+    /** Those of the users who are in the listener's password file; none if it is unreadable. */
+    public static List<String> inPasswordFile(Configuration configuration, Collection<String> users) {
+        return new CredentialFiles(configuration)
+                .loadPasswordFile()
+                .map(file -> among(users, file))
+                .orElse(List.of());
+    }
+
+    private static List<String> among(Collection<String> users, PasswordFile file) {
+        return users.stream().filter(file.hashes()::containsKey).toList();
+    }
+
+    private Optional<PasswordFile> loadPasswordFile() {
+        return load(
+                PASSWORD_FILE,
+                configuration.queues().listener().passwordFile(),
+                file -> PasswordFile.read(file, Map.of(), MemoryBudget.OF_PROCESS.passwordFileUsers()));
+    }
+
+    private void checkPasswordFile(PasswordFile file) {
+        file.warnings().forEach(warning -> notices.add(new Notice(Level.WARN, warning)));
+        List<String> twice = among(configuration.queues().listener().users().keySet(), file);
+        if (!twice.isEmpty()) {
+            notices.add(
+                    new Notice(
+                            Level.WARN,
+                            "listener.users and " + PasswordFile.KEY + " both list " + PasswordFile.listed(twice)
+                                    + ". The password in users applies, and removing one entry revokes nothing; keep only one"));
+        }
     }
 
     /** Empty if the listener has no password file, or it can be opened. */

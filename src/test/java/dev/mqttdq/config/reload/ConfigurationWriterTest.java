@@ -78,6 +78,37 @@ class ConfigurationWriterTest {
         assertThat(fixture.service.state().generation()).isEqualTo(2);
     }
 
+    @Test
+    void saysThatARemovedUserStaysInThePasswordFile() throws IOException {
+        Path passwords = Files.writeString(directory.resolve("passwords"), "pump:$2y$05$" + "a".repeat(53));
+        String without = "listener.password_file = \"%s\"\n".formatted(passwords);
+        Fixture fixture = start("c.conf", without + "listener.users { pump = \"{noop}a\", fan = \"{noop}b\" }");
+
+        assertThat(fixture.writer.preview(without, Optional.empty()).notices().toString())
+                .contains("but pump can still log in through listener.password_file")
+                .doesNotContain("other instances");
+    }
+
+    @Test
+    void saysThatARevocationReachesOnlyThisInstance() {
+        sources.property("mqtt-dq.cluster.enabled", "true")
+                .property("mqtt-dq.cluster.peers", "localhost:8080")
+                .property("mqtt-dq.cluster.secret", "shared");
+        String users = "listener.users { pump = \"{noop}a\", fan = \"{noop}b\" }\n";
+        Fixture fixture = start("c.conf", users);
+
+        assertThat(fixture.writer
+                        .preview(users + PRESENT, Optional.empty())
+                        .notices()
+                        .toString())
+                .doesNotContain("other instances");
+        assertThat(fixture.writer
+                        .write("listener.users.fan = \"{noop}b\"", Optional.empty())
+                        .notices()
+                        .toString())
+                .contains("pump can still log in at the other instances");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"c.conf", "c.yaml", "c.json", "c"})
     void shownConfigurationRoundTrips(String name) {

@@ -58,6 +58,20 @@ class CredentialFilesTest {
                 .contains("ssl.crlfile", "no revocation list");
     }
 
+    @Test
+    void warnsOfAUserWhoIsAlsoInThePasswordFile() throws IOException {
+        Path passwords = Files.writeString(directory.resolve("passwords"), "pump:$2y$05$" + "a".repeat(53));
+        Path file = Files.writeString(
+                directory.resolve("a.conf"),
+                "listener { password_file = \"%s\", users { pump = \"{noop}a\", fan = \"{noop}b\" } }"
+                        .formatted(passwords));
+
+        assertThat(CredentialFiles.check(ConfigurationLoader.ofFile(file, name -> null)))
+                .singleElement()
+                .asString()
+                .contains("both list pump.");
+    }
+
     private List<String> check(String more) throws IOException {
         Path file = Files.writeString(
                 directory.resolve("a.conf"),
