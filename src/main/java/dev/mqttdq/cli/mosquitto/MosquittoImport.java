@@ -1,8 +1,11 @@
 package dev.mqttdq.cli.mosquitto;
 
 import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
+import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.source.ForeignFormats;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,6 +31,10 @@ public final class MosquittoImport {
      * @throws IllegalArgumentException if a line is invalid or there is no bridge
      */
     public static String convert(Path file) throws IOException {
+        ForeignFormats.hint(new String(RegularFile.read(file), StandardCharsets.UTF_8))
+                .ifPresent(hint -> {
+                    throw new IllegalArgumentException(hint);
+                });
         MosquittoConfig config = MosquittoConfig.parse(file);
         if (config.connections().isEmpty()) {
             throw new IllegalArgumentException(

@@ -58,9 +58,10 @@ public final class ConfigFileFormats {
      */
     public static Map<String, Object> parse(String fileName, String text) {
         try {
+            ForeignFormats.inLines(text).ifPresent(ConfigFileFormats::refuse);
             Map<String, Object> tree =
                     isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
-            ForeignFormats.refuse(tree);
+            ForeignFormats.inTree(tree).ifPresent(ConfigFileFormats::refuse);
             return tree;
         } catch (ConfigSyntaxException e) {
             throw new InvalidConfigurationException(
@@ -68,7 +69,11 @@ public final class ConfigFileFormats {
         }
     }
 
-    private static Map<String, Object> hoconOrYaml(String fileName, String text) {
+    private static void refuse(String cause) {
+        throw new ConfigSyntaxException(cause);
+    }
+
+    static Map<String, Object> hoconOrYaml(String fileName, String text) {
         try {
             return checked(HoconFormat::parse, text);
         } catch (ConfigSyntaxException notHocon) {

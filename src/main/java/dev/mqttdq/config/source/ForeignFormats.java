@@ -2,19 +2,43 @@ package dev.mqttdq.config.source;
 
 import dev.mqttdq.config.binding.SettingsTree;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Recognizes the bridge settings of other products, which would otherwise give a long list of unknown keys. */
-final class ForeignFormats {
+public final class ForeignFormats {
 
     /** No group of a bridge's settings has any of these, so a bridge named {@code mqtt} is not mistaken for them. */
     private static final Set<String> FOREIGN_KEYS =
             Set.of("server", "connector", "egress", "ingress", "forwards", "subscription");
 
+    /** These files are usually not valid HOCON. EMQX 3 omits {@code mqtt}. */
+    private static final Pattern BEFORE_EMQX_5 =
+            Pattern.compile("(?m)^[ \\t]*bridge\\.(mqtt\\.)?[\\w-]+\\.(address|forwards)[ \\t]*=");
+
+    private static final String ADVICE =
+            "; convert it to remotes and bridges as in docs/migration/from-emqx.md#built-in-bridges-of-emqx-5-and-nanomq";
+
     private ForeignFormats() {}
 
-    static void refuse(Map<String, Object> tree) {
+    /** Names the product and the remedy, if the text has such settings. */
+    public static Optional<String> hint(String text) {
+        try {
+            return inLines(text).or(() -> inTree(ConfigFileFormats.hoconOrYaml("emqx.conf", text)));
+        } catch (ConfigSyntaxException notHocon) {
+            return Optional.empty();
+        }
+    }
+
+    static Optional<String> inLines(String text) {
+        return BEFORE_EMQX_5.matcher(text).find()
+                ? Optional.of("bridge.mqtt.<name> is the format of EMQX 4 or earlier" + ADVICE)
+                : Optional.empty();
+    }
+
+    static Optional<String> inTree(Map<String, Object> tree) {
         for (String section : new String[] {"bridges", "connectors", "actions", "sources"}) {
             boolean isForeign = SettingsTree.map(
                             SettingsTree.map(tree.get(section)).get("mqtt"))
@@ -23,10 +47,9 @@ final class ForeignFormats {
                     .flatMap(item -> item instanceof Map<?, ?> fields ? fields.keySet().stream() : Stream.empty())
                     .anyMatch(key -> FOREIGN_KEYS.contains(String.valueOf(key)));
             if (isForeign) {
-                throw new ConfigSyntaxException(
-                        section + ".mqtt.<name> is the format of EMQX 5 or NanoMQ; convert it to remotes and"
-                                + " bridges as in docs/migration/from-emqx.md#built-in-bridges-of-emqx-5-and-nanomq");
+                return Optional.of(section + ".mqtt.<name> is the format of EMQX 5 or NanoMQ" + ADVICE);
             }
         }
+        return Optional.empty();
     }
 }

@@ -382,4 +382,19 @@ class MosquittoImportTest {
                     .hasMessageContaining("must not create a loop");
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridges.mqtt.hq {;server = \"hq:1883\";clientid = a;}",
+                "bridges {;mqtt {;hq {;server = \"hq:1883\";username = a;};};}",
+                "connectors.mqtt.hq.server = hq",
+                "bridge.mqtt.aws.address = 192.0.2.1:1883;bridge.mqtt.aws.forwards = a/#,b/#",
+                "bridge.aws.address = 192.0.2.1:1883"
+            })
+    void importAndCheckRecognizeTheBridgesOfEmqx(String lines) {
+        assertThatThrownBy(() -> convert(lines)).hasMessageContainingAll("format of EMQX", "from-emqx.md");
+        assertThatThrownBy(() -> ConfigurationLoader.ofFile(directory.resolve("m.conf"), name -> null))
+                .hasMessageContainingAll("format of EMQX", "from-emqx.md");
+    }
 }
