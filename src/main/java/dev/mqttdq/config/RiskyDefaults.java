@@ -2,8 +2,11 @@ package dev.mqttdq.config;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.message.FilterLevels;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,7 +29,35 @@ final class RiskyDefaults {
             found.check(configuration.queues());
         }
         configuration.listenerBridges().forEach(found::explainCommitInterval);
+        configuration.queues().declared().values().stream()
+                .filter(MessageQueueSettings::servesDevices)
+                .forEach(found::explainFleetWideRules);
         return found.notes.stream().distinct().toList();
+    }
+
+    private void explainFleetWideRules(MessageQueueSettings queue) {
+        List<String> levels =
+                new ArrayList<>(List.of(queue.topicFilter().value().split("/", -1)));
+        while (levels.contains("#") && levels.size() <= queue.groupLevels()) {
+            levels.add(levels.size() - 1, "+");
+        }
+        FilterLevels devices = new FilterLevels("$queue/" + queue.name() + "/" + String.join("/", levels));
+        List<MessageQueuesSettings.Rule> rules =
+                configuration.queues().listener().rules();
+        for (int index = 0; index < rules.size(); index++) {
+            MessageQueuesSettings.Rule rule = rules.get(index);
+            // A client chooses its own ID, unless the rule fixes it.
+            String anyId = rule.clientId() == null ? "+" : ClientPlaceholders.CLIENT_ID;
+            if (rule.allow()
+                    && !rule.publish()
+                    && rule.topics().stream()
+                            .anyMatch(topic -> new FilterLevels(topic.replace(ClientPlaceholders.CLIENT_ID, anyId))
+                                    .covers(devices))) {
+                notes.add("listener.rules[" + index + "] lets one login read every device of queue " + queue.name()
+                        + ", and subscribing consumes a device's commands; put ${username} in place of the device's name,"
+                        + " and watch devices in the web UI");
+            }
+        }
     }
 
     private void explainCommitInterval(BridgeSettings bridge) {

@@ -8,10 +8,12 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * them, so that a wildcard cannot bypass it. A leading wildcard in a rule does not match {@code $queue/…} (MQTT 5.0
  * section 4.7.2).
  *
+ * <p>Only the {@code $queue/…} form allows a group, but an earlier deny rule for the plain topics protects it too.
+ *
  * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
  * level of its first placeholder on.
  */
@@ -34,6 +38,9 @@ final class Access {
     private final Secret ofInstances;
     private final @Nullable PasswordFileUsers fileUsers;
     private final List<CompiledRule> rules;
+
+    /** The same rules, without a {@code #} that is denied to everyone. */
+    private final List<CompiledRule> plainGroupRules;
 
     /**
      * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own
@@ -49,20 +56,30 @@ final class Access {
         this.settings = settings;
         this.ofInstances = new Secret("{noop}" + ofInstances.value());
         rules = settings.rules().stream()
-                .map(rule -> new CompiledRule(
-                        rule,
-                        rule.topics().stream()
-                                .filter(topic -> !ClientPlaceholders.occurIn(topic))
-                                .map(FilterLevels::new)
-                                .toList(),
-                        rule.topics().stream()
-                                .filter(ClientPlaceholders::occurIn)
-                                .toList()))
+                .map(rule -> CompiledRule.of(rule, rule.topics()))
                 .toList();
+        plainGroupRules = rules.stream().map(CompiledRule::withoutDenyAll).toList();
     }
 
     /** @param templates the topics with placeholders */
     private record CompiledRule(Rule rule, List<FilterLevels> topics, List<String> templates) {
+
+        static CompiledRule of(Rule rule, List<String> topics) {
+            return new CompiledRule(
+                    rule,
+                    topics.stream()
+                            .filter(topic -> !ClientPlaceholders.occurIn(topic))
+                            .map(FilterLevels::new)
+                            .toList(),
+                    topics.stream().filter(ClientPlaceholders::occurIn).toList());
+        }
+
+        CompiledRule withoutDenyAll() {
+            List<String> others = rule.topics().stream()
+                    .filter(topic -> !rule.isDenyAll(topic))
+                    .toList();
+            return others.equals(rule.topics()) ? this : of(rule, others);
+        }
 
         boolean concerns(ClientName client, boolean publish, FilterLevels asked) {
             return rule.publish() == publish
@@ -156,6 +173,9 @@ final class Access {
             scopes.remove(QueueTopic.Scope.UNGROUPED);
         }
         if (topic.filter() != null && allows(client, topic.aclGroups())) {
+            if (plainDenial(client, topic).isPresent()) {
+                scopes.remove(QueueTopic.Scope.ONE_GROUP);
+            }
             return scopes;
         }
         if (topic.filter() != null) {
@@ -168,6 +188,22 @@ final class Access {
             scopes.remove(QueueTopic.Scope.ALL_GROUPS);
         }
         return scopes;
+    }
+
+    /** The rule that denies a subscription's plain filter before any rule decides on its {@code $queue/…} form. */
+    private Optional<Rule> plainDenial(ClientName client, QueueTopic topic) {
+        TopicFilter filter = topic.filter();
+        if (filter == null || client.isInstance()) {
+            return Optional.empty();
+        }
+        FilterLevels plain = new FilterLevels(filter.value());
+        FilterLevels named = new FilterLevels(topic.aclGroups());
+        return plainGroupRules.stream()
+                .takeWhile(entry -> !entry.concerns(client, false, named))
+                .filter(entry -> entry.concerns(client, false, plain))
+                .findFirst()
+                .map(CompiledRule::rule)
+                .filter(rule -> !rule.allow());
     }
 
     /** The groups that a client may read, and that a rule, its user name or its client ID single out. A guess. */
@@ -184,7 +220,9 @@ final class Access {
                 .flatMap(filter -> Stream.ofNullable(queue.groupOf(filter)))
                 .distinct()
                 .filter(group -> group.equals(queue.groupSelectedBy(queue.filterOf(group))))
-                .filter(group -> allows(client, "$queue/" + queue.name() + "/" + queue.filterOf(group)))
+                .filter(group -> QueueTopic.ofPlain(queue.name(), queue.filterOf(group))
+                        .filter(topic -> scopes(client, topic).contains(QueueTopic.Scope.ONE_GROUP))
+                        .isPresent())
                 .limit(2)
                 .toList();
     }
@@ -228,6 +266,11 @@ final class Access {
     /** Whether the deciding rule denies this user by name, which shows that the operator intends the refusal. */
     boolean locksOut(ClientName client, boolean publish, String filter) {
         Rule rule = firstMatch(client, publish, filter);
+        if (!publish && rule != null && rule.allow()) {
+            rule = QueueTopic.parse(filter)
+                    .flatMap(topic -> plainDenial(client, topic))
+                    .orElse(rule);
+        }
         return rule != null
                 && !rule.allow()
                 && rule.username() != null

@@ -280,14 +280,44 @@ class AccessTest {
                                     .map(Rule::allow))
                             .as("%s takes %s with %s", resolved, topic, rules)
                             .contains(true);
+                    assertThat(rules.stream()
+                                    .takeWhile(rule -> !decides(rule, topic))
+                                    .filter(rule -> !rule.equals(deny(null, "#"))
+                                            && filterOf(rule).matches(topic))
+                                    .limit(1))
+                            .as("%s takes %s past a plain rule of %s", resolved, topic, rules)
+                            .allMatch(Rule::allow);
                 }
             }
         }
         assertThat(reached).hasSize(3);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"$queue/q/d/worker/c", "$share/q/d/worker/c"})
+    void anEarlierPlainDenyRuleProtectsAGroup(String subscription) {
+        QueueTopic topic = QueueTopic.parse(subscription).orElseThrow();
+        Rule grant = allow(null, "$queue/#");
+
+        for (Rule denying : List.of(deny(null, "d/worker/#"), deny("worker", "#"), deny(null, "#", "d/+/c"))) {
+            assertThat(access(List.of(denying, grant)).scopes(WORKER, topic))
+                    .doesNotContain(QueueTopic.Scope.ONE_GROUP)
+                    .contains(QueueTopic.Scope.UNGROUPED);
+            assertThat(access(List.of(grant, denying)).scopes(WORKER, topic)).contains(QueueTopic.Scope.ONE_GROUP);
+        }
+        for (Rule other : List.of(deny(null, "#"), deny(null, "$SYS/#", "#"), deny(null, "d/a/#"), deny("a", "#"))) {
+            assertThat(access(List.of(other, grant)).scopes(WORKER, topic)).contains(QueueTopic.Scope.ONE_GROUP);
+        }
+        assertThat(access(List.of(deny("worker", "#"), grant)).locksOut(WORKER, false, topic.aclGroups()))
+                .isTrue();
+    }
+
+    private static TopicFilter filterOf(Rule rule) {
+        return new TopicFilter(rule.topics().get(0).replace("${username}", "worker"));
+    }
+
     private static boolean decides(Rule rule, String topic) {
-        TopicFilter filter = new TopicFilter(rule.topics().get(0).replace("${username}", "worker"));
+        TopicFilter filter = filterOf(rule);
         return filter.matches("$queue/q/" + topic) || rule.allow() && filter.matches("$queue/q");
     }
 }

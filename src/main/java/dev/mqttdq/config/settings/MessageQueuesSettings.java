@@ -259,6 +259,11 @@ public record MessageQueuesSettings(
         /** A selector that matches no client, because MQTT strings cannot contain this character. */
         public static final String NOBODY = "\0";
 
+        /** Whether this topic of the rule denies {@code #} to all subscribers, which concerns no queue. */
+        public boolean isDenyAll(String topic) {
+            return !allow && !publish && username == null && clientId == null && topic.equals("#");
+        }
+
         public boolean selectsNobody() {
             return NOBODY.equals(username) || NOBODY.equals(clientId);
         }

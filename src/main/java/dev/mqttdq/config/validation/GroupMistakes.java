@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Warns if a queue's {@code group_levels} does not fit its filter, the ACL rules, or the bridges that feed it. */
@@ -66,17 +67,37 @@ final class GroupMistakes {
         String filter = parts.length == 3 ? parts[2] : null;
         List<MessageQueueSettings> meant = queues.stream()
                 .filter(queue -> queue.name().equals(parts[1])
-                        || (parts[1].equals("+") && filter != null && overlaps(filter, queue)))
+                        || (parts[1].equals("+") && filter != null && queue.hasSource() && overlaps(filter, queue)))
                 .toList();
         if (meant.isEmpty() || meant.stream().anyMatch(queue -> allowsReading(filter, queue))) {
-            return Optional.empty();
+            return meant.stream()
+                    .flatMap(queue -> tooDeep(filter, queue).stream())
+                    .findFirst();
         }
         MessageQueueSettings queue = meant.get(0);
         return Optional.of(
                 "allows no subscription that queue " + queue.name() + " accepts; " + correction(filter, queue));
     }
 
-    private static boolean overlaps(String filter, MessageQueueSettings queue) {
+    /** Whether the groups reach into the {@code #} that a rule gives to one client. */
+    private static Optional<String> tooDeep(@Nullable String filter, MessageQueueSettings queue) {
+        List<String> rule = filter == null ? List.of() : levelsOf(filter);
+        List<String> stored = levelsOf(queue.topicFilter().value());
+        if (!rule.contains("#")
+                || !stored.contains("#")
+                || queue.groupLevels() < Math.max(rule.size(), stored.size())) {
+            return Optional.empty();
+        }
+        return IntStream.range(0, rule.size())
+                .filter(level -> ClientPlaceholders.occurIn(rule.get(level)))
+                .boxed()
+                .max(Integer::compare)
+                .map(level -> "is for one device's topics, but group_levels of queue " + queue.name()
+                        + " makes each of them its own group; set group_levels = " + (level + 1)
+                        + ", or write a + for each further level of the group in the rule");
+    }
+
+    static boolean overlaps(String filter, MessageQueueSettings queue) {
         return new FilterLevels(ClientPlaceholders.forAnyClient(filter))
                 .overlaps(new FilterLevels(queue.topicFilter().value()));
     }
@@ -97,7 +118,9 @@ final class GroupMistakes {
         String subscription = queue.hasGroups()
                 ? queue.filterOf(groupOf(allowed, queue))
                 : queue.topicFilter().value();
-        return new FilterLevels(String.join("/", allowed)).covers(new FilterLevels(subscription));
+        // Behind the queue's name, a leading wildcard also matches a level that starts with $.
+        String prefix = "$queue/" + queue.name() + "/";
+        return new FilterLevels(prefix + String.join("/", allowed)).covers(new FilterLevels(prefix + subscription));
     }
 
     /** The queue's first levels, with the rule's literal levels in place of wildcards. */

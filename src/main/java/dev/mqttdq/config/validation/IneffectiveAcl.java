@@ -2,6 +2,7 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Warns of the listener's users and ACL rules that cannot decide anything. */
@@ -39,8 +41,14 @@ final class IneffectiveAcl {
             }
             return;
         }
-        for (int index = 0; index < listener.rules().size(); index++) {
-            warnOfRule(listener, index, findings);
+        List<MessageQueueSettings> grouped = configuration.queues().declared().values().stream()
+                .filter(MessageQueueSettings::hasGroups)
+                .toList();
+        List<Rule> rules = listener.rules().stream()
+                .map(rule -> withQueueForms(rule, grouped))
+                .toList();
+        for (int index = 0; index < rules.size(); index++) {
+            warnOfRule(listener, rules, index, findings);
         }
         List<Rule> allowing = listener.rules().stream().filter(Rule::allow).toList();
         List<String> subscribable = allowing.stream()
@@ -62,13 +70,49 @@ final class IneffectiveAcl {
         }
     }
 
-    private static void warnOfRule(Listener listener, int index, Findings findings) {
-        List<Rule> rules = listener.rules();
+    /** A deny rule for plain topics also denies the groups that hold them. */
+    private static Rule withQueueForms(Rule rule, List<MessageQueueSettings> grouped) {
+        if (rule.allow() || rule.publish()) {
+            return rule;
+        }
+        Stream<String> forms = rule.topics().stream()
+                .filter(topic -> !rule.isDenyAll(topic))
+                .flatMap(topic -> grouped.stream()
+                        .filter(queue -> GroupMistakes.overlaps(topic, queue))
+                        .map(queue -> "$queue/" + queue.name() + "/" + topic));
+        return new Rule(
+                false,
+                rule.username(),
+                rule.clientId(),
+                false,
+                Stream.concat(rule.topics().stream(), forms).toList());
+    }
+
+    private static void warnOfDenyAll(List<Rule> rules, int index, String key, Findings findings) {
+        Rule rule = rules.get(index);
+        if (rule.topics().stream().anyMatch(rule::isDenyAll)
+                && !rule.topics().contains("$queue/#")
+                && rules.subList(index, rules.size()).stream()
+                        .filter(later -> later.allow() && !later.publish())
+                        .flatMap(PublishAccess::topics)
+                        .anyMatch(topic -> QUEUES.stream().anyMatch(topic::overlaps))) {
+            findings.warn(
+                    key
+                            + " denies # to everyone, which does not stop the subscriptions to queues that later rules allow, not even with a plain filter; name the topics to deny, or put the rule last");
+        }
+    }
+
+    private static void warnOfRule(Listener listener, List<Rule> rules, int index, Findings findings) {
         Rule rule = rules.get(index);
         String key = RULES + "[" + index + "]";
         LikelyMistakes.warnOfFilters(
-                key + ".topics", rule.topics().stream().map(TopicFilter::new).toList(), findings);
+                key + ".topics",
+                listener.rules().get(index).topics().stream()
+                        .map(TopicFilter::new)
+                        .toList(),
+                findings);
         warnOfDirection(rules, index, key, findings);
+        warnOfDenyAll(rules, index, key, findings);
         boolean hasCertificates = listener.ssl().requiresClientCertificate();
         if (rule.allow()
                 && !hasCertificates

@@ -24,6 +24,8 @@ class GroupMistakesTest {
             d/+/c/# | consumers = devices | $queue/q/d/${clientid}/c/+ | write "$queue/q/d/${clientid}/c/#"
             d/+/c/# | consumers = devices | $queue/q/${clientid}       | write "$queue/q/d/${clientid}/c/#"
             d/+/c/# | consumers = devices | $queue/q                   | write "$queue/q/d/${username}/c/#"
+            d/+/c/# | group_levels = 4    | $queue/q/d/${clientid}/c/# | its own group; set group_levels = 2
+            d/#     | group_levels = 3    | $queue/+/d/${username}/#   | its own group; set group_levels = 2
             jobs/#  | group_levels = 0    | $queue/q/job/#             | write "$queue/q"
             """)
     void warnsWithTheCorrection(String filter, String settings, String rule, String warning) {
@@ -36,7 +38,12 @@ class GroupMistakesTest {
             d/+/c/#  | consumers = devices | $queue/+/d/sn-${username}/#
             d/+/c/#  | consumers = devices | $queue/q/#
             d/+/c/#  | group_levels = 2    | $queue/q
-            d/+/c/#  | group_levels = 4    | $queue/q/d/${clientid}/#
+            d/+/c/#  | group_levels = 3    | $queue/q/d/${clientid}/#
+            d/+/c/#  | group_levels = 4    | $queue/q/d/${clientid}/c/+/#
+            d/+/+/#  | group_levels = 3    | $queue/q/d/${clientid}/#
+            +/rpc    | consumers = devices | $queue/q/#
+            +/rpc    | consumers = devices | $queue/+/+/rpc
+            $aws/+/c | consumers = devices | $queue/q/#
             d/#      | group_levels = 1    | $queue/q/d/#
             d/pump/# | group_levels = 0    | $queue/+/d/${username}/#
             jobs/#   | group_levels = 0    | $queue/+/d/${username}/#
@@ -83,6 +90,47 @@ class GroupMistakesTest {
     void devicesNeedGroups(String settings, String error) {
         assertThatThrownBy(ConfigurationSources.hocon("queues." + settings)::load)
                 .hasMessageContaining(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "d/+/c/#, $queue/#, true",
+        "d/+/c/#, $queue/q/d/+/c/#, true",
+        "d/#, $queue/+/d/+/#, true",
+        "d/+/c/#, $queue/q/d/${clientid}/#, true",
+        "d/+/c/#, $queue/q/d/${username}/#, false",
+        "d/+/c/#, $queue/q/d/pump/#, false",
+        "d/+/c/#, $queue/other/#, false",
+        "d/+/c/#, #, false"
+    })
+    void notesARuleThatReadsEveryDevice(String filter, String rule, boolean noted) {
+        assertThat(ConfigurationSources.hocon(withRule(filter, "consumers = devices, group_levels = 2", rule))
+                        .configuration()
+                        .notes())
+                .filteredOn(note -> note.startsWith("listener.rules[0] lets one login read every device of queue q"))
+                .hasSize(noted ? 1 : 0);
+    }
+
+    @Test
+    void warnsOfPlainDenyRulesThatProtectNoGroup() {
+        String file = "queues.declare.q { topic_filter = \"d/+/c\", consumers = devices }, listener.rules = [%s, %s]";
+        String grant = "{ allow = true, topics = [\"$queue/q/d/${clientid}/c\"] }";
+        String one = "{ allow = false, topics = [\"d/4/#\"] }";
+        String all = "{ allow = false, topics = [\"#\"] }";
+
+        assertThat(warnings(file.formatted(grant, one))).contains("rules[0] matches first");
+        assertThat(warnings(file.formatted(all, grant))).contains("rules[0] denies # to everyone");
+        assertThat(warnings(file.formatted(one, grant)) + warnings(file.formatted(grant, all)))
+                .doesNotContain("rules[");
+    }
+
+    @Test
+    void onlyAnOutcomeQueueMayOmitItsFilter() {
+        String file = "defaults = v2, queues.declare { q { topic_filter = a, %s = r }, r {} }";
+
+        assertThat(warnings(file.formatted("outcome_queue"))).doesNotContain("queues.declare");
+        assertThatThrownBy(ConfigurationSources.hocon(file.formatted("dead_letter_queue"))::load)
+                .hasMessageContaining("topic_filter: is required");
     }
 
     private static String withRule(String filter, String settings, String rule) {
