@@ -64,6 +64,9 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private ConnectorState state = ConnectorState.STOPPED;
     private boolean paused;
 
+    /** The time that connections have waited at the gate since the link last worked in both directions. */
+    private long gatedNanos;
+
     private @Nullable PublishingConnection connection;
     private @Nullable Runnable afterRotation;
     private volatile ConnectorSnapshot snapshot;
@@ -281,6 +284,9 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         if (connection == null) {
             connectFailed(reason);
         } else {
+            if (state == ConnectorState.GATED) {
+                gatedNanos += sender.nanosSinceConnected();
+            }
             connection = null;
             sender.disconnected(reason, supervisor.action());
             sender.sampleHangUps();
@@ -362,7 +368,9 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
             replaceConnection();
         }
         if (state == ConnectorState.GATED) {
-            if (context.sending().gate().isOpen() || sender.nanosSinceConnected() > MAX_GATED.toNanos()) {
+            long waited = gatedNanos + sender.nanosSinceConnected();
+            if (context.sending().gate().isOpen() || waited > MAX_GATED.toNanos()) {
+                gatedNanos = waited;
                 enter(ConnectorState.PUBLISHING);
             } else {
                 pumpTask.runWithin(IDLE_CHECK);
@@ -388,10 +396,19 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         } else {
             sender.sampleProgress(paused, health.problem() == null);
         }
+        if (gatedNanos > 0 && worksInBothDirections()) {
+            gatedNanos = 0;
+        }
         if (demand.sample(flowStats().bottleneck(), needsOwnConnection()) && state.isPublishing()) {
             reconnectWhenIdle(this::moveConnection);
         }
         pump();
+    }
+
+    private boolean worksInBothDirections() {
+        return state.isPublishing()
+                && (!sender.hasMessages() || sender.nanosSinceConnected() > MAX_GATED.toNanos())
+                && context.sending().gate().isOpen();
     }
 
     private void moveConnection() {
