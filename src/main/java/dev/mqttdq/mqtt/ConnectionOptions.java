@@ -42,6 +42,11 @@ public record ConnectionOptions(
         SHARE_CLIENT_ID,
         /** The broker should have a stored session, and gets time to load it before its CONNACK. */
         EXPECTS_SESSION,
+        /**
+         * Send CONNECT only if the socket stays open for a moment. A port mapping accepts and closes sockets while its
+         * broker is down, and a CONNECT on each would use up the limit against bans.
+         */
+        DELAYED_CONNECT,
         /** Discard any existing session although the new one is persistent; MQTT 5 only. */
         CLEAN_START
     }

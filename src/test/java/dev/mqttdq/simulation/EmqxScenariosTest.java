@@ -476,6 +476,40 @@ class EmqxScenariosTest {
         assertThat(site.bridge("up").sourceReport().sessionsLost()).isOne();
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', 9", "'', 45", "local.profile = emqx, 9", "local.profile = emqx, 45", "local.proto_ver = v4, 20"})
+    void subscribesAtOnceWhenTheBrokerReturnsBehindAPortMapping(String setting, int downSeconds) {
+        site.start(UP + setting);
+        site.loopback.onConnect = Link.Connection::close;
+        local.restart();
+        site.run(Duration.ofSeconds(downSeconds));
+
+        site.loopback.onConnect = connection -> {};
+        site.run(Duration.ofMillis(500));
+
+        trickle(1, Duration.ofSeconds(1), false);
+        assertThat(delivered()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 55, 70", "local.profile = emqx, 10, 14"})
+    void aCloseAfterEachConnectIsRetriedWithinTheLimits(String setting, int atLeast, int atMost) {
+        site.start(UP + setting);
+        ConnectWatch connects = new ConnectWatch(site.scheduler);
+        site.local.model.policies.add(connects);
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                return Verdict.CLOSE;
+            }
+        });
+
+        local.restart();
+        site.run();
+
+        assertThat(connects.peakPerMinute()).isBetween(atLeast, atMost);
+    }
+
     @Test
     void theProfileAvoidsABanAndLongGaps() {
         ConnectWatch connects = flapAtABrokerThatBans(

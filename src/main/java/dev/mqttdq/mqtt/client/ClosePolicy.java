@@ -104,6 +104,7 @@ public final class ClosePolicy {
     private int failedAttempts;
     private int countedCloses;
     private int earlyCloses;
+    private boolean delaysConnect;
 
     ClosePolicy(BackOff backOff, Workload workload) {
         this.backOff = backOff;
@@ -114,6 +115,7 @@ public final class ClosePolicy {
         state = State.CONNECTED;
         sinceNanos = now;
         madeProgress = false;
+        delaysConnect = false;
         failedAttempts = 0;
     }
 
@@ -155,8 +157,14 @@ public final class ClosePolicy {
         delay = awaitsLocalBroker(settings, reason, lifetime)
                 ? backOff.untilLocalBrokerPoll()
                 : delay(reason, settings);
+        delaysConnect |= reason.isClosedConnect() && settings.broker().isLocal();
         mayRejoin = facts != null && facts.subscribing() == null;
         return new Decision(state, delay, action);
+    }
+
+    /** Whether the local broker may be down behind a port mapping. */
+    boolean delaysConnect() {
+        return delaysConnect;
     }
 
     /** A close is never proof, so a message is suspected late. */
@@ -216,7 +224,7 @@ public final class ClosePolicy {
                 && state != State.REPLACING
                 && settings.broker().isLocal()
                 && settings.broker().link().maxReconnectDelay() == null
-                && (reason.isNotListening() || lifetime.compareTo(STABLE_AFTER) > 0);
+                && (reason.isNotListening() || reason.isClosedConnect() || lifetime.compareTo(STABLE_AFTER) > 0);
     }
 
     private Duration delay(RemoteException reason, ConnectionSettings settings) {

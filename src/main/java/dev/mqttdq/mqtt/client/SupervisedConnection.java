@@ -7,6 +7,7 @@ import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
+import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.MqttConnection;
@@ -317,7 +318,9 @@ public final class SupervisedConnection {
 
     private ConnectionSettings nextSettings() {
         ConnectionSettings wanted = settings.get();
-        return wanted.with(wanted.options().withRotation(rotation));
+        return wanted.with(wanted.options()
+                .withRotation(rotation)
+                .with(ConnectionOptions.Feature.DELAYED_CONNECT, policy.delaysConnect()));
     }
 
     /** An auxiliary connection is never shared, and keeps its budget even if its client ID changes. */

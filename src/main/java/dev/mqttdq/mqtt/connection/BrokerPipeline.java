@@ -81,6 +81,7 @@ final class BrokerPipeline {
                 channel,
                 broker,
                 Packets.connect(settings.withClientId(clientId), version, target.login()),
+                settings.options().has(ConnectionOptions.Feature.DELAYED_CONNECT),
                 frames,
                 events);
         outbound = new OutboundHandler(channel, settings.options().minBytesPerSecond());

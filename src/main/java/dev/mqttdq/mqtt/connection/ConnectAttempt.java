@@ -350,7 +350,9 @@ final class ConnectAttempt {
                     || negotiation.rejected(code, thread.ticker().nanoTime())) {
                 reopen();
             } else if (code == 0) {
-                connection.fail(withVersionHint(reason));
+                // During a retry of MQTT 5, the broker is known to be up.
+                RemoteException failure = withVersionHint(reason);
+                connection.fail(negotiation.isRetrying() ? failure : failure.asClosedConnect());
             } else if (handlers.version == ProtocolVersion.V5 && ReasonCodes.isUnsupportedVersion(code)) {
                 connection.fail(new RemoteException(
                         reason.reason(),

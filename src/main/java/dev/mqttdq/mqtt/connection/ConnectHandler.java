@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectHandler extends ChannelInboundHandlerAdapter {
 
     static final long DISCONNECT_TIMEOUT_SECONDS = 2;
+    private static final long CONNECT_DELAY_MILLIS = 100;
 
     /** The outcomes of a connection. Nothing follows {@link #rejected} or {@link #failed}. */
     interface Events {
@@ -50,6 +51,7 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final BrokerSettings broker;
     private final MqttMessage connect;
+    private final boolean delaysConnect;
     private final MqttFrameDecoder frames;
     private final Events events;
     private State state = State.TRANSPORT_HANDSHAKE;
@@ -59,10 +61,16 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     private boolean unanswered;
 
     ConnectHandler(
-            Channel channel, BrokerSettings broker, MqttMessage connect, MqttFrameDecoder frames, Events events) {
+            Channel channel,
+            BrokerSettings broker,
+            MqttMessage connect,
+            boolean delaysConnect,
+            MqttFrameDecoder frames,
+            Events events) {
         this.channel = channel;
         this.broker = broker;
         this.connect = connect;
+        this.delaysConnect = delaysConnect;
         this.frames = frames;
         this.events = events;
     }
@@ -70,7 +78,11 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         if (!broker.ssl().enable() && !broker.access().isWebSocket()) {
-            sendConnect();
+            if (delaysConnect) {
+                channel.eventLoop().schedule(this::sendConnect, CONNECT_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+            } else {
+                sendConnect();
+            }
         }
         ctx.fireChannelActive();
     }
@@ -173,6 +185,8 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
             events.failed(lost);
         } else if (before == State.AWAITING_CONNACK && lost.isHangUp()) {
             events.rejected(0, RemoteException.connectFailed(broker, cause));
+        } else if (broker.isLocal() && lost.isHangUp()) {
+            events.failed(RemoteException.connectFailed(broker, cause).asNotListening());
         } else {
             events.failed(RemoteException.connectFailed(broker, cause));
         }

@@ -46,7 +46,8 @@ public class RemoteException extends RuntimeException {
         BANNED,
         POSSIBLY_BANNED,
         UNTRUSTED_CERTIFICATE,
-        UNANSWERED_CONNECT
+        UNANSWERED_CONNECT,
+        CLOSED_CONNECT
     }
 
     private final Reason reason;
@@ -162,7 +163,21 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.UNTRUSTED_CERTIFICATE;
     }
 
-    /** Whether the TCP connection was not established, so that the attempt has cost the broker nothing. */
+    /** This close before any CONNECT was sent, which is how a port mapping shows that its broker is down. */
+    public RemoteException asNotListening() {
+        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.NOT_LISTENING);
+    }
+
+    /** This close in place of a CONNACK. The broker may have received the CONNECT. */
+    public RemoteException asClosedConnect() {
+        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.CLOSED_CONNECT);
+    }
+
+    public boolean isClosedConnect() {
+        return kind == Kind.CLOSED_CONNECT;
+    }
+
+    /** Whether no broker was there to receive a CONNECT, so that the attempt cannot count toward a ban. */
     public boolean isNotListening() {
         return kind == Kind.NOT_LISTENING;
     }
@@ -187,7 +202,9 @@ public class RemoteException extends RuntimeException {
 
     /** This failure of an attempt whose CONNECT was sent but got no CONNACK. */
     public RemoteException afterUnansweredConnect() {
-        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
+        return isClosedConnect()
+                ? this
+                : new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
     }
 
     /** This failure while a new token awaited its response, which says nothing about the messages in flight. */
@@ -203,7 +220,7 @@ public class RemoteException extends RuntimeException {
      * Whether the failed attempt may have started a new, empty session, which the next CONNACK would report as present.
      */
     public boolean mayHaveStartedSession() {
-        return kind == Kind.UNANSWERED_CONNECT;
+        return kind == Kind.UNANSWERED_CONNECT || isClosedConnect();
     }
 
     /** See {@link #ownReconnect}. */
