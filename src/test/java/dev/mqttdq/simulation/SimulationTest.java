@@ -29,6 +29,7 @@ class SimulationTest {
     private static final long POISON_IN_FORMER_PARTITIONS = 102_000_000_923L;
     private static final long RECEIPT_BEHIND_INBOUND_MESSAGES = 101_000_000_485L;
     private static final long QOS_2_ON_A_FLAPPING_LINK = 104_000_000_221L;
+    private static final long GATED_ON_A_FLAPPING_LINK = 106_200_000_274L;
     static final long ACKNOWLEDGED_AFTER_RECONNECT = 548;
 
     private final Simulator simulator = new Simulator();
@@ -63,6 +64,7 @@ class SimulationTest {
                                 POISON_IN_FORMER_PARTITIONS,
                                 RECEIPT_BEHIND_INBOUND_MESSAGES,
                                 QOS_2_ON_A_FLAPPING_LINK,
+                                GATED_ON_A_FLAPPING_LINK,
                                 ACKNOWLEDGED_AFTER_RECONNECT))
                 .distinct();
     }
