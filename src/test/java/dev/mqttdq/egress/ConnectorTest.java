@@ -239,11 +239,11 @@ class ConnectorTest {
         // Changing the will replaces the shared connection: first during an attempt, then after its CONNACK.
         int attempts = remote.connectionAttempts();
         remote.runUntil("it connects again", () -> remote.connectionAttempts() > attempts);
-        remote.network().setSharedWill(device, new Will("first", new byte[0]));
+        remote.network().setSharedWill(device, new Will("first", new byte[0], Qos.AT_LEAST_ONCE, true));
         remote.runFor(LATENCY);
         assertThat(cause(pool)).isEqualTo(DeliveryProblem.Cause.POISON_SUSPECTED);
         remote.runUntil("it is connected", pool::isConnected);
-        remote.network().setSharedWill(device, new Will("second", new byte[0]));
+        remote.network().setSharedWill(device, new Will("second", new byte[0], Qos.AT_LEAST_ONCE, true));
         remote.runUntil("it is disconnected", () -> !pool.isConnected());
         assertThat(cause(pool)).isEqualTo(DeliveryProblem.Cause.POISON_SUSPECTED);
 

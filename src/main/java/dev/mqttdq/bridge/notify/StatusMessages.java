@@ -50,6 +50,9 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The time after an outage in which a bridge's snapshot may still show its connection. */
+    private static final Duration SNAPSHOT_LAG = Duration.ofMillis(250);
+
     private final MqttDqProperties properties;
     private final BridgeOperations bridges;
     private final InstanceReport instance;
@@ -70,6 +73,17 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         this.network = network;
         this.nanoTime = nanoTime;
         properties.addListener(this);
+        network.addOutageListener(this::outage);
+    }
+
+    /** A short outage can fall between two polls. */
+    private void outage(BrokerSettings broker) {
+        Sender active = sender;
+        if (active != null
+                && !broker.isLocal()
+                && broker.name().equals(active.configuration.notifying().stateRemote())) {
+            active.loop.execute(active::uplinkLost);
+        }
     }
 
     @Override
@@ -153,6 +167,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         private @Nullable String lastProblem;
         private long publishedAt;
         private boolean uplinkConnected;
+        private @Nullable Long uplinkLostAt;
 
         Sender(Configuration configuration) {
             this.configuration = configuration;
@@ -191,11 +206,22 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                 publishedAt = loop.nanoTime();
                 send(Channel.STATUS, online(now));
             }
-            if (uplinkConnected != isUplinkConnected(now)) {
-                uplinkConnected = !uplinkConnected;
-                send(Channel.STATE, state(uplinkConnected));
+            if (uplinkLostAt == null || loop.nanoTime() - uplinkLostAt >= SNAPSHOT_LAG.toNanos()) {
+                setUplinkConnected(isUplinkConnected(now));
             }
             loop.schedule(POLL_INTERVAL, this::poll);
+        }
+
+        private void uplinkLost() {
+            uplinkLostAt = loop.nanoTime();
+            setUplinkConnected(false);
+        }
+
+        private void setUplinkConnected(boolean connected) {
+            if (uplinkConnected != connected) {
+                uplinkConnected = connected;
+                send(Channel.STATE, state(connected));
+            }
         }
 
         private void send(Channel channel, byte[] message) {

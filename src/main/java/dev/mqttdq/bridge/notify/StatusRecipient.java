@@ -56,6 +56,10 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     private final @Nullable String reportTopic;
 
     private @Nullable PublishingConnection connection;
+    private Connack announced = Connack.UNLIMITED;
+
+    /** Why the broker has refused the last attempt, or does not retain the messages. Any thread may read it. */
+    private volatile @Nullable String connectionWarning;
     /** The time since which an acknowledgement is outstanding; null if none is. */
     private @Nullable Long awaitingSince;
 
@@ -92,7 +96,8 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                         && configuration.notifying().keepReport()
                 ? topic + NotifySettings.REPORT_SUFFIX
                 : null;
-        will = limits == null || limits.wills() ? new Will(topic, offlineMessage) : null;
+        Qos qos = limits == null ? Qos.AT_LEAST_ONCE : Qos.AT_LEAST_ONCE.atMost(limits.qos());
+        will = limits == null || limits.wills() ? new Will(topic, offlineMessage, qos, retained) : null;
         ConnectionListener<PublishingConnection> listener = this;
         supervisor = SupervisedConnection.publishing(
                 new ConnectionLog(channel.label() + " messages", runtime.loop()::nanoTime),
@@ -120,7 +125,8 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                 .map(text ->
                         "notify.at: the connection for status messages to %s closes repeatedly, and is %s; check that no other site has this node name"
                                 .formatted(broker.displayName(), text));
-        return Stream.concat(denials.values().stream(), wait);
+        return Stream.of(Stream.ofNullable(connectionWarning), denials.values().stream(), wait)
+                .flatMap(warnings -> warnings);
     }
 
     void start() {
@@ -139,6 +145,11 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     @Override
     public void connected(PublishingConnection accepted, Connack connack) {
         connection = accepted;
+        announced = connack;
+        connectionWarning = retained && !connack.retainAvailable()
+                ? "notify.at: %s does not support retained messages, so only current subscribers receive %s"
+                        .formatted(broker.displayName(), Printable.of(topic))
+                : null;
         awaitingSince = null;
         send(currentMessage.get());
     }
@@ -146,6 +157,10 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     @Override
     public void disconnected(RemoteException reason) {
         connection = null;
+        connectionWarning = reason.reason() == Reason.REASON_CODE || reason.isClosedConnect()
+                ? "notify.at: %s does not accept the connection for %s messages (%s); check that it is running, and allows this client and a retained will on %s"
+                        .formatted(broker.displayName(), channel.label(), reason.getMessage(), Printable.of(topic))
+                : null;
         if (ending) {
             // A reconnect would publish the online status again.
             supervisor.stop();
@@ -166,14 +181,19 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
             awaitingSince = now;
         }
         publish(current, topic, message, () -> {});
-        if (reportTopic != null) {
+        if (reportTopic != null && announced.retainAvailable()) {
             publish(current, reportTopic, message, () -> {});
         }
     }
 
     private void publish(PublishingConnection current, String to, byte[] message, Runnable onResponse) {
         current.publish(
-                new OutboundPublish(to, message, Qos.AT_LEAST_ONCE, retained, MessageProperties.NONE),
+                new OutboundPublish(
+                        to,
+                        message,
+                        Qos.AT_LEAST_ONCE.atMost(announced.maximumQos()),
+                        retained && announced.retainAvailable(),
+                        MessageProperties.NONE),
                 refusal -> runtime.loop().execute(() -> {
                     responded(to, refusal);
                     onResponse.run();

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ final class BrokerWatch implements ConnectionObserver {
     private final String displayName;
     private final LongSupplier nanoTime;
     private final LoginLimit loginLimit;
+    private final Consumer<BrokerSettings> onOutage;
     private final ConnectThrottle throttle = new ConnectThrottle();
     private final Ban ban = new Ban();
 
@@ -86,7 +88,12 @@ final class BrokerWatch implements ConnectionObserver {
     /** The settings at the last ban; null if there was none. */
     private @Nullable BrokerSettings banning;
 
-    BrokerWatch(BrokerSettings broker, Network.IoThread ioThread, RandomGenerator random) {
+    BrokerWatch(
+            BrokerSettings broker,
+            Network.IoThread ioThread,
+            RandomGenerator random,
+            Consumer<BrokerSettings> onOutage) {
+        this.onOutage = onOutage;
         key = broker.key();
         inflightLimit = InflightLimit.none(broker);
         displayName = broker.displayName();
@@ -243,6 +250,9 @@ final class BrokerWatch implements ConnectionObserver {
         long now = nanoTime.getAsLong();
         Watched watched = of(connection);
         watched.end = facts;
+        if (connections.values().stream().noneMatch(other -> other.acceptedAtNanos != null && other.end == null)) {
+            onOutage.accept(watched.settings.broker());
+        }
         watched.budget.lost(connection, facts);
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);

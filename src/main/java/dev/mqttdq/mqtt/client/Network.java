@@ -28,8 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,8 @@ public final class Network implements AutoCloseable {
 
     /** The watches by the broker's key and server. */
     private final Map<List<String>, BrokerWatch> watches = new ConcurrentHashMap<>();
+
+    private final List<Consumer<BrokerSettings>> outageListeners = new CopyOnWriteArrayList<>();
 
     private int runId;
 
@@ -166,7 +170,8 @@ public final class Network implements AutoCloseable {
         }
 
         BrokerWatch watch(BrokerSettings broker) {
-            return watches.computeIfAbsent(watchKey(broker), any -> new BrokerWatch(broker, this, random()));
+            return watches.computeIfAbsent(
+                    watchKey(broker), any -> new BrokerWatch(broker, this, random(), Network.this::reportOutage));
         }
 
         /** Whether a further connection with a clean start could discard the session of a bridge. */
@@ -304,6 +309,15 @@ public final class Network implements AutoCloseable {
         return ConnectionSettings.ofReceiver(publisher.broker(), session.clientId(), session.sessionExpiry())
                 .with(session.options()
                         .withMinBytesPerSecond(publisher.options().minBytesPerSecond()));
+    }
+
+    /** The listener runs on an I/O thread whenever the last open connection to a broker is lost. It must not block. */
+    public void addOutageListener(Consumer<BrokerSettings> listener) {
+        outageListeners.add(listener);
+    }
+
+    private void reportOutage(BrokerSettings broker) {
+        outageListeners.forEach(listener -> listener.accept(broker));
     }
 
     /** The active conclusions about a broker, most severe first. */

@@ -11,6 +11,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.transport.TlsClient;
 import dev.mqttdq.mqtt.transport.Tunnels;
 import io.netty.channel.Channel;
@@ -68,6 +69,7 @@ final class BrokerPipeline {
             Target target,
             ProtocolVersion version,
             String clientId,
+            @Nullable Will will,
             ConnectHandler.Events events) {
         this.context = context;
         this.channel = channel;
@@ -80,7 +82,7 @@ final class BrokerPipeline {
         connect = new ConnectHandler(
                 channel,
                 broker,
-                Packets.connect(settings.withClientId(clientId), version, target.login()),
+                Packets.connect(settings.withClientId(clientId).withWill(will), version, target.login()),
                 settings.options().has(ConnectionOptions.Feature.DELAYED_CONNECT),
                 frames,
                 events);

@@ -12,6 +12,7 @@ import dev.mqttdq.mqtt.connection.TargetResolver.Target;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.transport.Tunnels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -22,6 +23,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>It waits until the limit on connects allows a socket, and resolves the server's name.
  *   <li>It opens sockets until the broker <em>accepts</em> one. Each address, each step of the
- *       {@link VersionNegotiation} and a substitute client ID need a new socket.
+ *       {@link VersionNegotiation}, a substitute client ID and an adapted will need a new socket.
  *   <li>It runs the {@link MarkerCheck}, if the session has a marker. Then the attempt has <em>succeeded</em>.
  * </ol>
  */
@@ -58,6 +60,7 @@ final class ConnectAttempt {
 
     // The results of earlier sockets.
     private String clientId;
+    private @Nullable Will will;
     private int sockets = 1;
     private boolean probeCreatedSession;
     private boolean earlierConnectUnanswered;
@@ -83,6 +86,7 @@ final class ConnectAttempt {
         negotiation = new VersionNegotiation(settings, services.versions());
         observer = settings.options().observer();
         clientId = settings.clientId();
+        will = settings.will();
         expectsSession = settings.options().has(ConnectionOptions.Feature.EXPECTS_SESSION);
     }
 
@@ -266,6 +270,13 @@ final class ConnectAttempt {
         return true;
     }
 
+    /** Returns whether the broker has refused the will's retain flag or QoS, which the next socket then omits. */
+    private boolean adaptWill(int refusal) {
+        Will refused = will;
+        will = refused == null ? null : refused.adaptedTo(refusal);
+        return !Objects.equals(will, refused);
+    }
+
     private void succeed(Connack connack) {
         cancelDeadline();
         succeeded = true;
@@ -282,7 +293,7 @@ final class ConnectAttempt {
         SocketAttempt(Channel channel, Target target, int addressIndex) {
             this.target = target;
             this.addressIndex = addressIndex;
-            handlers = new BrokerPipeline(context, channel, target, negotiation.version(), clientId, this);
+            handlers = new BrokerPipeline(context, channel, target, negotiation.version(), clientId, will, this);
             if (negotiation.isRetrying()) {
                 thread.schedule(this::endIgnoredRetry, retryTimeout.toNanos(), TimeUnit.NANOSECONDS);
             }
@@ -347,6 +358,7 @@ final class ConnectAttempt {
         public void rejected(int code, RemoteException reason) {
             earlierConnectUnanswered |= handlers.connect.isUnanswered();
             if ((ReasonCodes.isInvalidClientId(code) && substituteClientId())
+                    || adaptWill(code)
                     || negotiation.rejected(code, thread.ticker().nanoTime())) {
                 reopen();
             } else if (code == 0) {

@@ -77,8 +77,8 @@ public final class Packets {
             connect.willFlag(true)
                     .willTopic(will.topic())
                     .willMessage(will.payload())
-                    .willQoS(MqttQoS.AT_LEAST_ONCE)
-                    .willRetain(true);
+                    .willQoS(MqttQoS.valueOf(will.qos().value()))
+                    .willRetain(will.retain());
         }
         return connect.build();
     }

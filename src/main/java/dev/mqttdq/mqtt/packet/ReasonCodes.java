@@ -13,6 +13,8 @@ public final class ReasonCodes {
     public static final int PACKET_ID_NOT_FOUND = 0x92;
     public static final int RECEIVE_MAXIMUM_EXCEEDED = 0x93;
     public static final int PACKET_TOO_LARGE = 0x95;
+    static final int RETAIN_NOT_SUPPORTED = 0x9a;
+    static final int QOS_NOT_SUPPORTED = 0x9b;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
             Map.entry(0x80, "unspecified error"),
@@ -62,7 +64,8 @@ public final class ReasonCodes {
     private static final Set<Integer> OF_THE_BROKER =
             Set.of(0x88, 0x89, 0x8b, 0x8d, 0x8e, 0x93, 0x96, 0x97, 0x98, 0x9c, 0x9d, 0x9f, 0xa0);
 
-    private static final Set<Integer> DEFECTS = Set.of(0x90, PACKET_TOO_LARGE, 0x99, 0x9a, 0x9b);
+    private static final Set<Integer> DEFECTS =
+            Set.of(0x90, PACKET_TOO_LARGE, 0x99, RETAIN_NOT_SUPPORTED, QOS_NOT_SUPPORTED);
 
     private ReasonCodes() {}
 

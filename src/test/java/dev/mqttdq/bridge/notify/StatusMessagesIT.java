@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.bridge.InProcessService;
 import dev.mqttdq.cli.mosquitto.MosquittoImport;
 import dev.mqttdq.testkit.Arrival;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
@@ -110,6 +113,53 @@ class StatusMessagesIT {
                 awaitLast(states, "1");
                 service.kill();
                 awaitLast(states, "0");
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void theUplinkStateShowsEveryShortCut(@TempDir Path directory) {
+        try (TestBroker local = TestBroker.started();
+                TestBroker remote = TestBroker.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber states = Subscriber.to(local, "sites/a/state");
+                InProcessService service = InProcessService.start(
+                        directory,
+                        config(local, link, "local") + "notify.state_remote = cloud, bridges.b.pool_size = 1",
+                        "--mqtt-dq.node-name=a")) {
+            awaitLast(states, "online");
+            for (int cut = 0; cut < 5; cut++) {
+                int before = states.log().size();
+                link.cut();
+                await().atMost(Duration.ofSeconds(30))
+                        .untilAsserted(() -> assertThat(states.log().arrivals().stream()
+                                        .skip(before)
+                                        .map(Arrival::text))
+                                .containsExactly("offline", "online"));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"retain_available false", "max_qos 0"})
+    @Tag("slow")
+    @RequiresPrograms("mosquitto")
+    void aRemoteWithFewerFeaturesGetsTheStateAndTheWill(String restriction, @TempDir Path directory) {
+        int restrictedPort = Ports.free();
+        try (TestBroker local = TestBroker.started();
+                Mosquitto remote = Mosquitto.builder()
+                        .lines("listener " + restrictedPort + " 127.0.0.1", restriction)
+                        .build()) {
+            remote.start();
+            try (TcpProxy link = TcpProxy.to(restrictedPort);
+                    Subscriber states = Subscriber.to(remote, "sites/a/state");
+                    InProcessService service =
+                            InProcessService.start(directory, config(local, link, "cloud"), "--mqtt-dq.node-name=a")) {
+                awaitLast(states, "online");
+                link.refuse();
+                link.cut();
+                awaitLast(states, "offline");
             }
         }
     }

@@ -99,7 +99,7 @@ class SharedConnectionTest {
 
     @Test
     void theWillIsPartOfTheConnectionWhicheverUserOpensIt() {
-        Will will = new Will("status", new byte[1]);
+        Will will = new Will("status", new byte[1], Qos.AT_LEAST_ONCE, true);
         User<PublishingConnection> before = publisher(device);
         before.awaitConnection();
 
