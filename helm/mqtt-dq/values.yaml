@@ -139,7 +139,7 @@ queues:
     passwordFile:
       # Secret with the users' password file, from mosquitto_passwd. Changes need no restart.
       secretName: ""
-      # Volume claim with that file instead, if it exceeds a Secret's 1 MiB. All replicas mount it read-only.
+      # Volume claim with that file instead, if it exceeds a Secret's 1 MiB. It is read-only, so a file of mode 0600 must belong to runAsUser.
       existingClaim: ""
       # The file's key in the Secret, or its path in the volume.
       key: passwords

@@ -61,6 +61,9 @@ spec:
             if echo "$metrics" | grep -q '^mqtt_dq_config_unset_variables.* [1-9]'; then
               fail "$replica lacks a variable that its configuration uses. Run: kubectl describe configmap {{ include "mqtt-dq.fullname" . }}"
             fi
+            if echo "$metrics" | grep -q '^mqtt_dq_config_incomplete.* 1'; then
+              fail "$replica applied only a part of its configuration. Run: kubectl describe configmap {{ include "mqtt-dq.fullname" . }}"
+            fi
           done
           if [ -n "${LOGIN_PASSWORD:-}" ]; then
             login=$(printf '%s:%s' "$LOGIN_USERNAME" "$LOGIN_PASSWORD" | base64 | tr -d '\n')

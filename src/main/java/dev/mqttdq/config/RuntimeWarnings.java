@@ -12,4 +12,9 @@ public interface RuntimeWarnings {
     default boolean degradesStatus() {
         return false;
     }
+
+    /** The parts of an accepted configuration that have no effect, each with its cause. Non-blocking. */
+    default List<String> unappliedSettings() {
+        return List.of();
+    }
 }

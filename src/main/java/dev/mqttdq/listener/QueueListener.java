@@ -273,6 +273,16 @@ public final class QueueListener
                 || activeFileUsers().filter(PasswordFileUsers::locksOutMany).isPresent();
     }
 
+    @Override
+    public List<String> unappliedSettings() {
+        List<String> unapplied = new ArrayList<>();
+        problem().ifPresent(cause -> unapplied.add("listener: " + cause));
+        activeFileUsers()
+                .filter(PasswordFileUsers::locksOutMany)
+                .ifPresent(users -> unapplied.addAll(users.warnings()));
+        return unapplied;
+    }
+
     private Optional<PasswordFileUsers> activeFileUsers() {
         return Optional.ofNullable(access.fileUsers()).filter(users -> port().isPresent());
     }

@@ -246,6 +246,50 @@ class KubernetesIT {
     }
 
     @Test
+    @RequiresPrograms({"mosquitto_passwd", "mosquitto_pub", "mosquitto_sub"})
+    void deviceValuesDeliverACommandAndSettingsWithoutEffectFailTheTest(Kubelet kubelet) {
+        // This cluster has its own image and broker, and no certificate for the listener.
+        String values = ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml").stream()
+                .filter(block -> block.contains("passwordFile"))
+                .findFirst()
+                .orElseThrow()
+                .replaceAll("image:\n.*\n| *tls: .*\n", "")
+                .replace("mosquitto.default.svc", ControlPlane.HOST);
+        Shell.write(Shell.WORK.resolve("values.yaml"), values);
+        Site site = new Site(kubelet, "devices");
+        String storePasswords = site.documented("Device commands");
+        try (Traffic traffic = new Traffic()) {
+            Shell.run("mosquitto_passwd -c -b devices.passwd pump-3 secret");
+            Shell.runFailing("CLOUD_PASSWORD=unused\n"
+                    + site.documented("Install")
+                            .replace("helm install", storePasswords.replace("=passwords=", "=") + "helm install"));
+            assertThat(site.log("test")).contains("applied only a part");
+            site.awaitEvent("ConfigurationIncomplete", "password_file cannot be read");
+
+            Shell.run(storePasswords);
+            site.pod(0).refreshVolumes();
+            await().until(() -> site.metrics(0).contains("mqtt_dq_config_incomplete 0"));
+            Shell.run(site.helmTest());
+            assertThat(Shell.run("""
+                    mosquitto_pub -h "$1" -q 1 -t devices/pump-3/cmd/valve -m open
+                    mosquitto_pub -h "$2" -p 1884 -u pump-3 -P secret -q 1 -r -t devices/pump-3/state/rpm -m 900
+                    mosquitto_sub -h "$2" -p 1884 -u pump-3 -P secret -q 1 -C 1 -W 60 -t 'devices/pump-3/cmd/#'
+                    mosquitto_sub -h "$1" -C 1 -W 60 -t devices/pump-3/state/rpm
+                    """, ControlPlane.HOST, site.pod(0).address)).contains("open\n900");
+            assertThat(traffic.connections("pump-3"))
+                    .as("the device needs no account at the broker")
+                    .isZero();
+
+            Shell.write(Shell.WORK.resolve("values.yaml"), values.replace("+/cmd/#", "+/command/#"));
+            Shell.run(site.documented(UPGRADE));
+            site.awaitEvent("ConfigurationIncomplete", "devices/+/command/#");
+            Shell.runFailing(site.helmTest());
+            assertThat(site.kubectl("get events --field-selector reason=ConfigurationApplied"))
+                    .doesNotContain("generation 2");
+        }
+    }
+
+    @Test
     void laterChangesTakeEffectOrAreReported(Kubelet kubelet) {
         Site site = new Site(kubelet, "later");
         try (Traffic traffic = new Traffic()) {

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final ConfigurableEnvironment environment;
     private final ConfigurationService configurations;
     private final KubernetesEvents events;
+    private final Supplier<List<String>> unappliedSettings;
     private final EventLoop loop = new EventLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
 
@@ -77,7 +79,8 @@ final class ConfigMapWatch implements SmartLifecycle {
             @Nullable ContextRefresher refresher,
             ConfigurableEnvironment environment,
             ConfigurationService configurations,
-            KubernetesEvents events) {
+            KubernetesEvents events,
+            Supplier<List<String>> unappliedSettings) {
         this.client = client.newClient(NO_RETRIES).adapt(KubernetesClient.class);
         this.name = name;
         this.versions = versions;
@@ -85,6 +88,7 @@ final class ConfigMapWatch implements SmartLifecycle {
         this.environment = environment;
         this.configurations = configurations;
         this.events = events;
+        this.unappliedSettings = unappliedSettings;
     }
 
     @Override
@@ -172,16 +176,20 @@ final class ConfigMapWatch implements SmartLifecycle {
         ConfigurationState state = configurations.state();
         String problems =
                 state.lastReload().problems().stream().map(Problem::toString).collect(Collectors.joining("; "));
+        String unapplied = String.join("; ", unappliedSettings.get());
         String result = state.isRejected()
                 ? "rejected the configuration and keeps the last good one: " + problems
                 : "applied configuration generation " + state.generation()
+                        + (unapplied.isEmpty() ? "" : " only in part: " + unapplied)
                         + (problems.isEmpty() ? "" : "; retrying " + problems);
         if (!result.equals(reportedResult)) {
             reportedResult = result;
             if (state.isRejected()) {
                 events.warning("ConfigurationRejected", result);
-            } else {
+            } else if (unapplied.isEmpty()) {
                 events.normal("ConfigurationApplied", result);
+            } else {
+                events.warning("ConfigurationIncomplete", result);
             }
         }
         List<String> unset = configurations.unsetVariables();

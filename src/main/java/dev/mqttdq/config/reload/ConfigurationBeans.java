@@ -1,5 +1,6 @@
 package dev.mqttdq.config.reload;
 
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.source.ServiceProperties;
@@ -9,6 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Clock;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +72,22 @@ public class ConfigurationBeans {
                 .register(registry);
     }
 
+    @Bean
+    MeterBinder unappliedSettingsMeter(ObjectProvider<RuntimeWarnings> sources) {
+        return registry -> Gauge.builder(
+                        "mqtt_dq_config_incomplete",
+                        () -> unappliedSettings(sources).isEmpty() ? 0 : 1)
+                .description("1 while a part of the active configuration has no effect")
+                .register(registry);
+    }
+
+    /** The sources are looked up late, because some of them depend on the meter registry. */
+    private static List<String> unappliedSettings(ObjectProvider<RuntimeWarnings> sources) {
+        return sources.stream()
+                .flatMap(source -> source.unappliedSettings().stream())
+                .toList();
+    }
+
     /** Keeps Spring's binder away from {@link MqttDqProperties}. */
     @Bean
     static ConfigurationPropertiesBindHandlerAdvisor skipMqttDqProperties() {
@@ -100,6 +118,7 @@ public class ConfigurationBeans {
             ConfigurationLoader loader,
             ConfigurationService configurations,
             KubernetesEvents events,
+            ObjectProvider<RuntimeWarnings> sources,
             ObjectProvider<ContextRefresher> refresher,
             ConfigurableEnvironment environment) {
         String name = Objects.requireNonNull(properties.kubernetes().configMap());
@@ -110,7 +129,8 @@ public class ConfigurationBeans {
                 name.equals(springConfigMap(environment)) ? refresher.getObject() : null,
                 environment,
                 configurations,
-                events);
+                events,
+                () -> unappliedSettings(sources));
     }
 
     /** Watches the ConfigMap of Spring Cloud Kubernetes, unless it is the mounted one. */
@@ -132,7 +152,7 @@ public class ConfigurationBeans {
             return null;
         }
         return new ConfigMapWatch(
-                client.getObject(), name, null, refresher.getObject(), environment, configurations, events);
+                client.getObject(), name, null, refresher.getObject(), environment, configurations, events, List::of);
     }
 
     /** Null if Spring Cloud Kubernetes reads no ConfigMap. */

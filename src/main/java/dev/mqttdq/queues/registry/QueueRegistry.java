@@ -166,6 +166,11 @@ public final class QueueRegistry implements RuntimeWarnings {
         return !problems().isEmpty();
     }
 
+    @Override
+    public List<String> unappliedSettings() {
+        return conflicts;
+    }
+
     public QueueDefinition create(MessageQueueSettings settings) {
         return createAll(additions -> additions.add(settings, count -> Optional.empty()))
                 .get(0);
