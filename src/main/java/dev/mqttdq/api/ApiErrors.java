@@ -38,6 +38,9 @@ public class ApiErrors {
     /** Writes an error response for a request that has not reached a controller. */
     public static void write(HttpServletResponse response, HttpStatus status, String message) {
         response.setStatus(status.value());
+        if (status == HttpStatus.SERVICE_UNAVAILABLE) {
+            response.setHeader(HttpHeaders.RETRY_AFTER, PluginApi.RETRY_AFTER_SECONDS);
+        }
         response.addHeader(HttpHeaders.CONTENT_TYPE, PluginApi.JSON);
         try {
             response.getOutputStream()

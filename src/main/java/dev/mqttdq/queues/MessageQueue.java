@@ -241,20 +241,20 @@ final class MessageQueue implements Running, QueueOperations {
     }
 
     @Override
-    public void send(BridgeMessage message) {
+    public StoredMessages.Place send(BridgeMessage message) {
         if (stored().waitsAtLimit()) {
             throw new StorageException(
                     StorageException.Kind.IO, "the queue is full; add consumers, or raise its limits");
         }
-        CompletableFuture<Void> stored = new CompletableFuture<>();
+        CompletableFuture<Long> stored = new CompletableFuture<>();
         try {
-            store.append(message, intake.keyOf(message), AppendListener.of(stored));
+            store.append(message, intake.keyOf(message), AppendListener.ofOffset(stored));
         } catch (KeyEvaluationException e) {
             throw new QueueRefusedException(
                     QueueRefusedException.Kind.BAD_REQUEST,
                     "key_expression yields no key for this message: " + e.getMessage());
         }
-        StoredMessages.answer(stored);
+        return new StoredMessages.Place(0, StoredMessages.answer(stored));
     }
 
     private static Set<Long> offsets(List<Found> messages) {

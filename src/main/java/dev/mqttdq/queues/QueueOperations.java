@@ -7,6 +7,7 @@ import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Place;
 import java.util.List;
 
 /**
@@ -28,6 +29,6 @@ public interface QueueOperations extends QueueContents {
     /** Deletes messages even if they are in flight or being retried, and returns their number. */
     int cancel(List<Found> messages);
 
-    /** Stores a message durably, or fails if the queue is full or finds no key. */
-    void send(BridgeMessage message);
+    /** Stores a message durably and returns its ID, or fails if the queue is full or finds no key. */
+    Place send(BridgeMessage message);
 }

@@ -45,4 +45,7 @@ public record MessageView(
             @Nullable String responseTopic,
             @Nullable String correlationData,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<UserProperty> userProperties) {}
+
+    /** The response header with the {@link #id} of a message that was just stored. */
+    public static final String ID_HEADER = "X-Message-Id";
 }

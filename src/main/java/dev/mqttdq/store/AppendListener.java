@@ -21,8 +21,33 @@ public interface AppendListener {
         };
     }
 
+    /** Like {@link #of}, with the offset of the message. Pass it to the partition itself, without a wrapper. */
+    static AppendListener ofOffset(CompletableFuture<Long> onDisk) {
+        return new AppendListener() {
+            @Override
+            public void storedAt(long offset) {
+                onDisk.complete(offset);
+            }
+
+            @Override
+            public void stored() {
+                onDisk.completeExceptionally(new IllegalStateException("the partition reported no offset"));
+            }
+
+            @Override
+            public void failed(StorageException reason) {
+                onDisk.completeExceptionally(reason);
+            }
+        };
+    }
+
     /** The message is on disk (with {@code queue.sync = always}: fsynced). */
     void stored();
+
+    /** The same, for a listener that needs the offset of the message. */
+    default void storedAt(long offset) {
+        stored();
+    }
 
     /** The message is not stored and will not be. */
     void failed(StorageException reason);

@@ -13,6 +13,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.web.server.LocalManagementPort;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.http.HttpStatus;
+import org.springframework.mock.web.MockHttpServletResponse;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -102,5 +104,14 @@ class ErrorsTest {
         assertThat(body.path("code").asString("")).isEqualTo(code);
         assertThat(body.path("message").asString("")).isNotEmpty().doesNotContain("Exception");
         assertThat(body.propertyNames()).isSubsetOf("code", "message", "bridge");
+    }
+
+    @Test
+    void anOverloadBeforeAnyControllerSaysWhenToRetry() {
+        MockHttpServletResponse response = new MockHttpServletResponse();
+
+        ApiErrors.write(response, HttpStatus.SERVICE_UNAVAILABLE, "Too many concurrent requests");
+
+        assertThat(response.getHeader("Retry-After")).isEqualTo("2");
     }
 }

@@ -278,7 +278,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public void send(BridgeMessage message) {
+    public StoredMessages.Place send(BridgeMessage message) {
         throw new UnsupportedOperationException("needs a real queue");
     }
 }

@@ -25,7 +25,9 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -199,6 +201,22 @@ class DeviceSupportIT {
         assertThat(nodes)
                 .allSatisfy(node ->
                         assertThat(asViewer(node, method, path).statusCode()).isEqualTo(403));
+    }
+
+    @Test
+    void eachInstanceReturnsTheIdOfASentMessage() {
+        Map<String, String> payloadById = new ConcurrentHashMap<>();
+        IntStream.range(0, 10).parallel().forEach(i -> {
+            HttpResponse<String> response = nodes.get(i % 2)
+                    .queues()
+                    .send("POST", "/queue/commands/messages", "{\"topic\": \"d/ids/cmd\", \"payload\": \"" + i + "\"}");
+            assertThat(response.statusCode()).isEqualTo(204);
+            payloadById.put(response.headers().firstValue("X-Message-Id").orElseThrow(), String.valueOf(i));
+        });
+
+        assertThat(view(nodes.get(0), "commands", "ids").messages())
+                .hasSize(10)
+                .allSatisfy(message -> assertThat(payloadById).containsEntry(message.id(), message.payload()));
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.mqttdq.message.UserProperty;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.StoredMessages.Place;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
@@ -67,11 +68,13 @@ class SendController {
         if (!filter.delivers(topic)) {
             throw invalid("topic: must match the queue's topic_filter, " + filter.value());
         }
-        queue.send(new BridgeMessage(
+        Place id = queue.send(new BridgeMessage(
                 topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties())));
         request.setAttribute(AuditLog.WHAT, topic);
         log.info("Queue {}: message on topic {} sent by an operator", name, Printable.of(topic));
-        return ResponseEntity.noContent().build();
+        return ResponseEntity.noContent()
+                .header(MessageView.ID_HEADER, id.toString())
+                .build();
     }
 
     private static Body parse(byte[] json) {

@@ -4,6 +4,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.Instances.Response;
+import dev.mqttdq.response.MessageView;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -62,6 +63,9 @@ public final class Forwarding {
         response.setContentType(peerResponse.contentType());
         if (peerResponse.status() == HttpStatus.SERVICE_UNAVAILABLE.value()) {
             response.setHeader(HttpHeaders.RETRY_AFTER, PluginApi.RETRY_AFTER_SECONDS);
+        }
+        if (peerResponse.messageId() != null) {
+            response.setHeader(MessageView.ID_HEADER, peerResponse.messageId());
         }
         response.getOutputStream().write(peerResponse.body());
     }

@@ -12,7 +12,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -26,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Records who changed something over HTTP, and when: every successful request whose method is not read-only, and every
- * export of payloads. The last {@value #KEPT} entries survive restarts in {@code audit.log} in the data directory; all
+ * export of payloads. The latest entries survive restarts in {@code audit.log} in the data directory; all
  * are in the service's log. Thread-safe.
  */
 @RestController
@@ -39,6 +42,9 @@ public class AuditLog {
     private static final String KEY = "audit.log";
     private static final int VERSION = 1;
     private static final int KEPT = 1_000;
+    private static final int KEPT_SENDS = 200;
+    private static final Pattern SEND = Pattern.compile("POST /queue/[^/ ]+/messages[ ?]");
+    private static final Pattern SEND_LINE = Pattern.compile("\"action\":\"" + SEND.pattern());
     private static final JsonMapper JSON = JsonMapper.shared();
 
     private final Catalog catalog;
@@ -100,16 +106,27 @@ public class AuditLog {
             return;
         }
         entries.add(entry);
-        if (entries.size() > KEPT) {
-            entries.removeFirst();
-        }
-        StringBuilder lines = new StringBuilder();
-        entries.forEach(one -> lines.append(line(one)).append('\n'));
+        trim(entries, one -> SEND.matcher(one.action()).lookingAt());
         try {
-            catalog.write(KEY, lines.toString().getBytes(StandardCharsets.UTF_8), Catalog.Durability.DURABLE);
+            catalog.write(KEY, bytes(entries.stream().map(AuditLog::line)), Catalog.Durability.DURABLE);
         } catch (StorageException e) {
             log.warn("Cannot save the audit log: {}", e.getMessage());
         }
+    }
+
+    /** Sent messages have a limit of their own, so that a script cannot displace the other changes. */
+    private static <T> void trim(Deque<T> oldestFirst, Predicate<T> isSend) {
+        int sends = 0;
+        int others = 0;
+        for (Iterator<T> newestFirst = oldestFirst.descendingIterator(); newestFirst.hasNext(); ) {
+            if (isSend.test(newestFirst.next()) ? ++sends > KEPT_SENDS : ++others > KEPT) {
+                newestFirst.remove();
+            }
+        }
+    }
+
+    private static byte[] bytes(Stream<String> lines) {
+        return lines.collect(Collectors.joining("\n", "", "\n")).getBytes(StandardCharsets.UTF_8);
     }
 
     private static String line(AuditEvent entry) {
@@ -118,13 +135,12 @@ public class AuditLog {
 
     private void appendShared(AuditEvent entry) {
         catalog.update(KEY, stored -> {
-                    List<String> lines = new String(stored.orElse(new byte[0]), StandardCharsets.UTF_8)
+                    Deque<String> lines = new String(stored.orElse(new byte[0]), StandardCharsets.UTF_8)
                             .lines()
-                            .toList();
-                    return Stream.concat(
-                                    lines.stream().skip(Math.max(0, lines.size() + 1 - KEPT)), Stream.of(line(entry)))
-                            .collect(Collectors.joining("\n", "", "\n"))
-                            .getBytes(StandardCharsets.UTF_8);
+                            .collect(Collectors.toCollection(ArrayDeque::new));
+                    lines.add(line(entry));
+                    trim(lines, SEND_LINE.asPredicate());
+                    return bytes(lines.stream());
                 })
                 .whenComplete((done, failure) -> {
                     if (failure != null) {

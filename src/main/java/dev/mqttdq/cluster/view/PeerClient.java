@@ -3,6 +3,7 @@ package dev.mqttdq.cluster.view;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.Instances.Response;
+import dev.mqttdq.response.MessageView;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -120,7 +121,8 @@ public final class PeerClient implements AutoCloseable {
                 .thenApply(response -> new Response(
                         response.statusCode(),
                         response.headers().firstValue("Content-Type").orElse("application/json"),
-                        response.body()));
+                        response.body(),
+                        response.headers().firstValue(MessageView.ID_HEADER).orElse(null)));
     }
 
     private static @Nullable String problem(ResponseInfo head) {

@@ -147,5 +147,10 @@ public interface Instances {
     record Request(
             String method, String path, @Nullable String contentType, byte[] body, String user, List<String> roles) {}
 
-    record Response(int status, String contentType, byte[] body) {}
+    /** @param messageId of the message that the request has stored, if any */
+    record Response(
+            int status,
+            String contentType,
+            byte[] body,
+            @Nullable String messageId) {}
 }

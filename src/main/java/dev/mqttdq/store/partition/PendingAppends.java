@@ -74,12 +74,13 @@ final class PendingAppends {
         List<Append> batch = hasAdmitted()
                 ? nextBatch(maxBytes, admitted)
                 : nextBatch(Math.min(maxBytes, store.roomBytes()), store.roomMessages());
+        long firstOffset = store.log().endOffset();
         boolean large = batch.stream().mapToLong(Append::bound).sum() > LARGE_BATCH_BYTES;
         CompletableFuture<Void> written =
                 large ? context.callWithHeapPermit(() -> store.append(batch)) : store.append(batch);
         context.stalls().appendStarted();
         return written.whenComplete((done, failure) -> context.stalls().appendEnded())
-                .thenRun(() -> stored(batch, store));
+                .thenRun(() -> stored(batch, firstOffset, store));
     }
 
     private List<Append> nextBatch(long maxBytes, long maxMessages) {
@@ -96,14 +97,16 @@ final class PendingAppends {
     }
 
     @SuppressWarnings("ReferenceEquality") // Equal messages are still different appends.
-    private void stored(List<Append> batch, LogWriter store) {
+    private void stored(List<Append> batch, long firstOffset, LogWriter store) {
         // A notified listener must find its message in the snapshot.
         updateSnapshot.run();
         admitted = Math.max(0, admitted - batch.size());
+        long next = firstOffset;
         for (Append stored : batch) {
+            long offset = next++;
             Assert.state(appends.peek() == stored, "messages are stored out of order");
             appends.remove();
-            context.callListener(stored.listener()::stored);
+            context.callListener(() -> stored.listener().storedAt(offset));
         }
         if (store.isOverflowing()) {
             context.withHeapPermit(() -> dropOverflow(store));

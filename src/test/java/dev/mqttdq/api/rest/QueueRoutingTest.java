@@ -40,7 +40,7 @@ class QueueRoutingTest {
     }
 
     private static Response answer(int status, Object body) {
-        return new Response(status, PluginApi.JSON, body.toString().getBytes(StandardCharsets.UTF_8));
+        return new Response(status, PluginApi.JSON, body.toString().getBytes(StandardCharsets.UTF_8), null);
     }
 
     @Test
