@@ -170,7 +170,12 @@ public final class TcpProxy implements AutoCloseable {
 
     /** Forwards this many more bytes in this direction, then resets all connections once. */
     public void cutAfter(Direction direction, long bytes) {
-        locked(() -> budget = new Budget(direction, bytes));
+        locked(() -> budget = new Budget(direction, bytes, null));
+    }
+
+    /** Like {@link #cutAfter}, but again and again, until that is called. */
+    public void cutEachAfter(Direction direction, long bytes) {
+        locked(() -> budget = new Budget(direction, bytes, bytes));
     }
 
     @Override
@@ -216,11 +221,11 @@ public final class TcpProxy implements AutoCloseable {
                 return bytes;
             }
             if (budget.bytes >= bytes) {
-                budget = new Budget(direction, budget.bytes - bytes);
+                budget = new Budget(direction, budget.bytes - bytes, budget.refill);
                 return bytes;
             }
             int last = (int) budget.bytes;
-            budget = null;
+            budget = budget.refill == null ? null : new Budget(direction, budget.refill, budget.refill);
             return last;
         } finally {
             lock.unlock();
@@ -260,7 +265,8 @@ public final class TcpProxy implements AutoCloseable {
         return thread;
     }
 
-    private record Budget(Direction direction, long bytes) {}
+    private record Budget(
+            Direction direction, long bytes, @Nullable Long refill) {}
 
     /** A client connection and its upstream connection. */
     private final class Link {

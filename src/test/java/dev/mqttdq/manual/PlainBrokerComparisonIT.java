@@ -1,0 +1,428 @@
+package dev.mqttdq.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Programs;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.TcpProxy;
+import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttVersion;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the same Paho client at mosquitto, and at the service with the device guide's file. The results are equal,
+ * unless the guide's table lists the difference.
+ */
+@Tag("slow")
+class PlainBrokerComparisonIT {
+
+    private static final ManualPage GUIDE = ManualPage.read(Path.of("docs/queues/device-commands.md"));
+    private static final String USUAL = "3 persistent cmd/#";
+    private static final int OUTAGE_SECONDS = 70;
+
+    /** @param commands a pattern for those that ran, with their repeats */
+    private record Result(String commands, List<String> readings, boolean will) {}
+
+    /** @param row how the guide's table names it */
+    private record Difference(String row, Result expected) {}
+
+    private record Situation(
+            String name, String firmware, Consumer<Run> script, Result atBroker, Difference difference) {
+
+        Situation(String name, String firmware, Consumer<Run> script, Result everywhere) {
+            this(name, firmware, script, everywhere, null);
+        }
+    }
+
+    private static final Result ALL = ran("1 2 3", 0, false);
+
+    private final List<Situation> independent = List.of(
+            new Situation("absent", USUAL, Run::fetchCommands, ALL),
+            new Situation("reading", USUAL, run -> run.greets("data"), ran("1 2 3", 1, false)),
+            new Situation("reading-5", "5 persistent cmd/#", run -> run.greets("data"), ran("1 2 3", 1, false)),
+            new Situation(
+                    "denied",
+                    USUAL,
+                    Run::isDenied,
+                    ALL,
+                    new Difference("Publishes on a denied topic", ran("1 2 3", 0, true))),
+            new Situation("visits", USUAL, Run::listensNowAndThen, ran("1 2 3", 35, false)),
+            new Situation(
+                    "broken-link",
+                    USUAL,
+                    Run::hasABrokenLink,
+                    ran("1 2 3", 0, true),
+                    new Difference("Loses its link during each delivery", ran("2 3", 0, true))),
+            new Situation("plus", "3 persistent cmd/+", Run::fetchCommands, ALL),
+            new Situation("exact", "5 persistent cmd/3 cmd/2 cmd/1", Run::fetchCommands, ALL),
+            new Situation("unmatched", "3 persistent cmd/1 cmd/3", Run::fetchCommands, ran("1 3", 0, false)),
+            new Situation(
+                    "half-open",
+                    USUAL,
+                    Run::sleepsWithoutDisconnect,
+                    ALL,
+                    new Difference("Returns while its old connection is half-open", ran("1 2 3", 0, true))),
+            new Situation(
+                    "random-id",
+                    "3 random cmd/#",
+                    Run::missesCommandsWhileAsleep,
+                    ran("3", 0, false),
+                    new Difference("Has a clean session", ran("1 2 3", 0, true))),
+            new Situation(
+                    "crash",
+                    USUAL,
+                    Run::crashes,
+                    ran("crash( crash| 2| 3)+", 0, true),
+                    new Difference("Crashes on a command", ran("crash ".repeat(10) + "2 3", 0, true))),
+            new Situation("power-failure", USUAL, Run::losesPower, ran("1 2 3", 0, true)));
+
+    /** The guide's bridge stores {@code data}. The listener forwards {@code log}. */
+    private final List<Situation> duringAnOutage = Stream.of("data-3", "data-5", "log-3", "log-5")
+            .map(name -> new Situation(
+                    name,
+                    name.split("-")[1] + " persistent cmd/#",
+                    Run::awaitLastCommand,
+                    ran("1 2 3", OUTAGE_SECONDS, false)))
+            .toList();
+
+    private final List<Situation> afterQueueChanges = List.of(
+            new Situation("replaced", "3 persistent set/#", Run::getsSettingsWhileConnected, ALL),
+            new Situation("added", "3 persistent #", Run::readsAnAddedQueue, ALL));
+
+    private final int listenerPort = Ports.free();
+    private final List<Run> runs = new ArrayList<>();
+    private final List<Executable> comparisons = new ArrayList<>();
+    private Path python;
+    private Mosquitto plain;
+    private Mosquitto local;
+    private ServiceProcess service;
+
+    private static Result ran(String commands, int readings, boolean will) {
+        return new Result(
+                commands,
+                IntStream.range(0, readings).mapToObj(Integer::toString).toList(),
+                will);
+    }
+
+    @Test
+    void aDeviceFaresNoWorseThanAtAPlainBroker(@TempDir Path directory) throws Exception {
+        python = Programs.pythonWithPaho();
+        Path passwords = Files.write(
+                directory.resolve("devices.passwd"),
+                Stream.of(independent, duringAnOutage, afterQueueChanges)
+                        .flatMap(List::stream)
+                        .map(situation -> situation.name + ":secret")
+                        .toList());
+        assertThat(Programs.succeeds(Programs.require("mosquitto_passwd").toString(), "-U", passwords.toString()))
+                .isTrue();
+        try (Mosquitto alone = broker();
+                Mosquitto beside = broker()) {
+            plain = alone;
+            local = beside;
+            String file = GUIDE.blocks("hocon")
+                    .get(0)
+                    .replace("1884", Integer.toString(listenerPort))
+                    .replace("localhost:1883", local.address())
+                    .replace("devices.passwd", "\"" + passwords + "\"");
+            ServiceProcess.Builder builder = ServiceProcess.builder(
+                            "plain-broker-comparison", directory.resolve("data"))
+                    .config(file);
+            try (ServiceProcess started = builder.start().awaitReady()) {
+                service = started;
+                service.queues().awaitConnected("commands");
+                await().until(() -> Ports.accepts(listenerPort));
+                play(prepare(independent));
+                changeQueues(builder, file);
+                stopBrokers();
+                comparisons.add(() -> assertThat(ServiceProcess.parse(
+                                        service.queues().send("GET", "/queue/commands/messages?state=dead", ""))
+                                .findValuesAsString("topic"))
+                        .containsExactlyInAnyOrder(
+                                "devices/broken-link/cmd/1", "devices/crash/cmd/crash", "devices/unmatched/cmd/2"));
+                assertAll(comparisons);
+            } finally {
+                runs.forEach(Run::close);
+            }
+        }
+    }
+
+    private static Mosquitto broker() {
+        Mosquitto broker = Mosquitto.builder()
+                .persistence()
+                .maxInflight(1_000)
+                .lines("queue_qos0_messages true")
+                .build();
+        broker.start();
+        return broker;
+    }
+
+    private void changeQueues(ServiceProcess.Builder builder, String file) {
+        String wider = file.replace("rules = [", """
+                rules = [
+                  { allow = true, topics = ["$queue/desired/devices/${username}/#", "$queue/updates/devices/${username}/#"] }
+                  { allow = true, publish = true, topics = ["devices/${username}/log"] }
+                """);
+        List<Run> pairs = prepare(afterQueueChanges);
+        pairs.stream().filter(run -> run.name.equals("replaced")).forEach(run -> run.device.wake());
+        builder.config(wider.replace("declare.settings", "declare.desired")
+                + "queues.declare.updates { topic_filter = \"devices/+/update/#\", consumers = devices }");
+        for (String queue : List.of("desired", "updates")) {
+            await().until(() -> service.queues().exists(queue));
+            service.queues().awaitConnected(queue);
+        }
+        service.queues().delete("settings");
+        play(pairs);
+    }
+
+    private void stopBrokers() {
+        List<Run> pairs = prepare(duringAnOutage);
+        long stored = service.queues().counts("commands").messages();
+        pairs.forEach(run -> run.send("cmd", "1", "2", "3"));
+        service.queues().await("commands", counts -> counts.messages() == stored + 3L * duringAnOutage.size());
+
+        plain.stop();
+        local.stop();
+        pairs.forEach(run -> run.device.perform("wake"));
+        var readings = IntStream.range(0, OUTAGE_SECONDS).iterator();
+        await().pollInterval(Duration.ofSeconds(1))
+                .atMost(Duration.ofMinutes(5))
+                .until(() -> {
+                    int reading = readings.nextInt();
+                    pairs.forEach(
+                            run -> run.device.perform("publish " + run.name.split("-")[0] + " " + reading));
+                    return !readings.hasNext();
+                });
+        assertThat(service.get("/status").body()).contains("the local broker is unreachable");
+        plain.start();
+        local.start();
+        play(pairs);
+    }
+
+    private List<Run> prepare(List<Situation> situations) {
+        int first = runs.size();
+        for (Situation situation : situations) {
+            runs.add(new Run(situation, plain, plain.port()));
+            runs.add(new Run(situation, local, listenerPort));
+        }
+        List<Run> added = List.copyOf(runs.subList(first, runs.size()));
+        sideBySide(added, Run::createSessions);
+        return added;
+    }
+
+    private void play(List<Run> pairs) {
+        sideBySide(pairs, run -> {
+            run.situation.script.accept(run);
+            run.compare();
+        });
+        pairs.forEach(Run::close);
+    }
+
+    /** A failure is reported at the end, so that one run shows all situations. */
+    private void sideBySide(List<Run> pairs, Consumer<Run> step) {
+        List<CompletableFuture<Void>> steps = new ArrayList<>();
+        for (Run run : pairs) {
+            CompletableFuture<Void> done =
+                    CompletableFuture.runAsync(() -> step.accept(run), task -> new Thread(task).start());
+            comparisons.add(
+                    () -> assertAll(run.name + (run.isAtService() ? " at mqtt-dq" : " at mosquitto"), done::join));
+            steps.add(done);
+        }
+        await().atMost(Duration.ofMinutes(10)).until(() -> steps.stream().allMatch(CompletableFuture::isDone));
+    }
+
+    /** One situation at one server. */
+    private final class Run {
+
+        final Situation situation;
+        final String name;
+        final Mosquitto broker;
+        final TcpProxy link;
+        final PahoDevice device;
+        int commandBytes = 1;
+
+        Run(Situation situation, Mosquitto broker, int port) {
+            this.situation = situation;
+            this.broker = broker;
+            name = situation.name;
+            link = TcpProxy.to(port);
+            device = new PahoDevice(python, link.port(), name, situation.firmware);
+        }
+
+        boolean isAtService() {
+            return broker.equals(local);
+        }
+
+        void createSessions() {
+            try (WireClient application = application()) {
+                Stream.of("data", "log", "status", "end")
+                        .forEach(end -> application.subscribe("devices/" + name + "/" + end));
+            }
+            device.wake();
+            device.perform("disconnect");
+        }
+
+        /** Its session collects the readings and wills, also through a restart of the broker. */
+        private WireClient application() {
+            return WireClient.connected(
+                    broker.port(),
+                    connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                            .clientId("application-" + name)
+                            .cleanSession(false));
+        }
+
+        void send(String level, String... commands) {
+            try (WireClient sender = WireClient.mqtt3(broker.port(), "sender-" + name)) {
+                for (String command : commands) {
+                    sender.publish(
+                            "devices/" + name + "/" + level + "/" + command, command + " ".repeat(commandBytes), 1, 1);
+                    sender.nextReply(MqttMessageType.PUBACK, 1);
+                }
+            }
+        }
+
+        void fetchCommands() {
+            send("cmd", "1", "2", "3");
+            device.wake();
+            awaitLastCommand();
+        }
+
+        void greets(String level) {
+            device.perform("greet " + level + " 0");
+            fetchCommands();
+        }
+
+        /** Nobody subscribes to the topic, so mosquitto acknowledges and discards it, as it does a denied one. */
+        void isDenied() {
+            greets("forbidden");
+            if (isAtService()) {
+                device.awaitEvent("listening", device.count("listening") + 2);
+            }
+        }
+
+        void listensNowAndThen() {
+            send("cmd", "1", "2", "3");
+            for (String reading : situation.atBroker.readings) {
+                device.perform("visit " + reading);
+                await().until(() -> link.open() == 0);
+            }
+            device.wake();
+            awaitLastCommand();
+        }
+
+        /** The device reconnects once a second, so the fault lasts 40 s. */
+        void hasABrokenLink() {
+            commandBytes = 2_000;
+            send("cmd", "1", "2", "3");
+            link.cutEachAfter(TcpProxy.Direction.TO_CLIENT, 1_000);
+            device.perform("wake");
+            await().atMost(Duration.ofMinutes(3))
+                    .during(Duration.ofSeconds(30))
+                    .until(() -> link.connections() > 11 && device.commands().isEmpty());
+            link.cutAfter(TcpProxy.Direction.TO_CLIENT, Long.MAX_VALUE);
+            awaitLastCommand();
+        }
+
+        void sleepsWithoutDisconnect() {
+            device.wake();
+            device.perform("sleep");
+            fetchCommands();
+        }
+
+        void missesCommandsWhileAsleep() {
+            device.wake();
+            device.perform("sleep");
+            send("cmd", "1", "2");
+            device.wake();
+            send("cmd", "3");
+            awaitLastCommand();
+        }
+
+        void crashes() {
+            send("cmd", "crash", "2", "3");
+            device.perform("wake");
+            if (isAtService()) {
+                awaitLastCommand();
+            } else {
+                device.awaitEvent("ran crash", 15);
+            }
+        }
+
+        void losesPower() {
+            fetchCommands();
+            device.close();
+        }
+
+        void getsSettingsWhileConnected() {
+            send("set", "1", "2", "3");
+            awaitLastCommand();
+        }
+
+        void readsAnAddedQueue() {
+            send("cmd", "1", "2");
+            device.wake();
+            device.awaitEvent("ran 2", 1);
+            send("update", "3");
+            awaitLastCommand();
+        }
+
+        void awaitLastCommand() {
+            device.awaitEvent("ran 3", 1);
+        }
+
+        void compare() {
+            Result expected = situation.atBroker;
+            if (isAtService() && situation.difference != null) {
+                assertThat(GUIDE.text()).contains("\n| " + situation.difference.row);
+                expected = situation.difference.expected;
+            }
+            List<String> commands = device.commands();
+            List<String> readings = new ArrayList<>();
+            boolean will = false;
+            try (WireClient application = application()) {
+                boolean marked = false;
+                while (true) {
+                    // The marker follows what is expected, and so reveals anything beyond that.
+                    if (!marked && readings.size() >= expected.readings.size() && (will || !expected.will)) {
+                        application.publish("devices/" + name + "/end", "end", 0, 0);
+                        marked = true;
+                    }
+                    MqttPublishMessage message = application.nextPublish();
+                    String text = WireClient.text(message);
+                    if (text.equals("end")) {
+                        break;
+                    } else if (text.equals("offline")) {
+                        will = true;
+                    } else {
+                        readings.add(text);
+                    }
+                }
+            }
+            assertThat(String.join(" ", commands)).as("commands").matches(expected.commands);
+            assertThat(readings).as("readings").isEqualTo(expected.readings);
+            assertThat(will).as("will").isEqualTo(expected.will);
+        }
+
+        void close() {
+            device.close();
+            link.close();
+        }
+    }
+}

@@ -1,0 +1,113 @@
+"""A device with the stock Paho client. It takes instructions on standard input, and prints what happens to it.
+
+usage: device.py PORT NAME VERSION SESSION FILTER...
+SESSION is "clean", "random" (clean, with a new client ID at each wake) or "persistent" (subscribes once).
+"""
+import os
+import select
+import socket
+import sys
+import uuid
+
+import paho.mqtt.client as mqtt
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
+
+port, name, version, session, *filters = sys.argv[1:]
+clients = []
+greetings = []
+
+
+def say(line):
+    os.write(1, f"{line}\n".encode())
+
+
+def on_connect(client, data, flags, reason, properties):
+    if flags.session_present:
+        say("listening")
+    elif not reason.is_failure:
+        client.user_data_set([client.subscribe(f"devices/{name}/{end}", 1)[1] for end in filters])
+    while greetings:
+        publish(*greetings.pop())
+
+
+def on_subscribe(client, packet_ids, packet_id, reasons, properties):
+    if reasons[0].is_failure:
+        say("refused")
+    if packet_id == packet_ids[-1]:
+        say("listening")
+
+
+def on_message(client, data, message):
+    command = message.payload.decode().strip()
+    say(f"ran {command}")
+    if command == "crash":
+        client.socket().shutdown(socket.SHUT_RDWR)
+
+
+def new_client():
+    client_id = f"{name}-{uuid.uuid4()}" if session == "random" else name
+    clean = session != "persistent"
+    options = {}
+    if version == "5":
+        client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, client_id, protocol=mqtt.MQTTv5)
+        options = {"clean_start": clean, "properties": Properties(PacketTypes.CONNECT)}
+        options["properties"].SessionExpiryInterval = 0 if clean else 3600
+    else:
+        client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, client_id, clean_session=clean)
+    client.username_pw_set(name, "secret")
+    client.will_set(f"devices/{name}/status", "offline", 1)
+    client.reconnect_delay_set(1, 1)
+    client.connect_async("127.0.0.1", int(port), 600, **options)
+    clients.append(client)
+    return client
+
+
+def wake():
+    client = new_client()
+    client.on_connect = on_connect
+    client.on_subscribe = on_subscribe
+    client.on_message = on_message
+    client.loop_start()
+
+
+def publish(end, payload, qos=1):
+    clients[-1].publish(f"devices/{name}/{end}", payload, qos)
+
+
+def greet(end, payload):
+    """Publishes at the next connect, right behind the subscriptions."""
+    greetings.append((end, payload))
+
+
+def visit(payload):
+    """Reports and disconnects, without reading the command that has arrived."""
+    client = new_client()
+    client.reconnect()
+    while not client.is_connected():
+        client.loop()
+    publish("data", payload, 0)
+    select.select([client.socket()], [], [], 1)
+    # Closing with unread input would reset the connection, and any server can then miss the DISCONNECT.
+    with client.socket().dup() as link:
+        client.disconnect()
+        link.setblocking(True)
+        while link.recv(4096):
+            pass
+
+
+def sleep():
+    """Leaves the connection half-open."""
+    clients[-1].loop_stop()
+
+
+def disconnect():
+    clients[-1].disconnect()
+    clients[-1].loop_stop()
+
+
+actions = {action.__name__: action for action in (wake, publish, greet, visit, sleep, disconnect)}
+for instruction in sys.stdin:
+    action, *arguments = instruction.split()
+    actions[action](*arguments)
+    say("done")
