@@ -14,7 +14,9 @@ public record Rejection(SubAck code, String reason, String advice) implements Re
     public static final Rejection INVALID = new Rejection(
             SubAck.TOPIC_FILTER_INVALID, "invalid queue name or topic filter", "Subscribe to $queue/<name>");
     public static final Rejection NOT_ALLOWED = new Rejection(
-            SubAck.NOT_AUTHORIZED, "denied by the listener's ACL rules", "Allow the queue in listener.rules");
+            SubAck.NOT_AUTHORIZED,
+            "denied by the listener's ACL rules",
+            "Check the client's topic and listener.rules; allow a device only its own group, with ${username}");
     public static final Rejection TOO_MANY =
             new Rejection(SubAck.QUOTA_EXCEEDED, "too many subscriptions", "Spread them over several connections");
 
