@@ -13,6 +13,8 @@ import paho.mqtt.client as mqtt
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
+CONNACK_BYTES = 4
+
 port, name, version, session, *filters = sys.argv[1:]
 clients = []
 greetings = []
@@ -96,6 +98,16 @@ def visit(payload):
             pass
 
 
+def dash(payload):
+    """Like visit, but it reads nothing at all. The reset then discards its DISCONNECT."""
+    client = new_client()
+    client.reconnect()
+    client.socket().setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, CONNACK_BYTES + 1)
+    select.select([client.socket()], [], [], 10)
+    publish("data", payload, 0)
+    client.disconnect()
+
+
 def sleep():
     """Leaves the connection half-open."""
     clients[-1].loop_stop()
@@ -106,7 +118,7 @@ def disconnect():
     clients[-1].loop_stop()
 
 
-actions = {action.__name__: action for action in (wake, publish, greet, visit, sleep, disconnect)}
+actions = {action.__name__: action for action in (wake, publish, greet, visit, dash, sleep, disconnect)}
 for instruction in sys.stdin:
     action, *arguments = instruction.split()
     actions[action](*arguments)

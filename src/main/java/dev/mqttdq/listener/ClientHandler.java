@@ -23,6 +23,7 @@ import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPubReplyMessageVariableHeader;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttReasonCodeAndPropertiesVariableHeader;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.handler.codec.mqtt.MqttSubscribeMessage;
@@ -34,6 +35,7 @@ import io.netty.handler.timeout.IdleState;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -53,6 +55,12 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);
 
+    /**
+     * A client that reports and leaves without reading its command resets the connection. That discards its DISCONNECT,
+     * which Nagle's algorithm holds behind the report. So a reset this soon after a QoS 0 message is no failure.
+     */
+    private static final long RESET_GRACE_NANOS = Duration.ofMillis(250).toNanos();
+
     private final Channel channel;
     private final ChannelHandlerContext consolidation;
     private final WriteTimeout writeTimeout;
@@ -70,6 +78,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     private final MessageRate published = new MessageRate();
     private final MessageRate consumed = new MessageRate();
     private Duration sessionExpiry;
+    private long resetGraceEndsNanos;
     private int unreadAnswers;
     private int awaitedSubacks;
     private boolean over;
@@ -89,6 +98,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         writeTimeout = new WriteTimeout(channel);
         name = session.name();
         since = context.clock().instant();
+        resetGraceEndsNanos = context.loop().nanoTime();
         willDelay = request.willDelay();
         sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
         mqtt5 = request.mqtt5();
@@ -173,7 +183,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
             case SUBSCRIBE -> subscribe((MqttSubscribeMessage) message);
             case UNSUBSCRIBE -> unsubscribe((MqttUnsubscribeMessage) message);
             case PUBLISH -> {
-                published.count(context.loop().nanoTime());
+                long now = context.loop().nanoTime();
+                published.count(now);
+                resetGraceEndsNanos =
+                        message.fixedHeader().qosLevel() == MqttQoS.AT_MOST_ONCE ? now + RESET_GRACE_NANOS : now;
                 publishes.received(Packets.inbound((MqttPublishMessage) message));
             }
             case PUBREL -> publishes.released(id(message));
@@ -424,7 +437,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         context.reports().failed(name, cause);
-        end(true, lost());
+        boolean left = cause instanceof SocketException && context.loop().nanoTime() - resetGraceEndsNanos < 0;
+        end(true, left ? CloseCause.NORMAL : lost());
         ctx.close();
     }
 }

@@ -64,7 +64,8 @@ class PlainBrokerComparisonIT {
                     Run::isDenied,
                     ALL,
                     new Difference("Publishes on a denied topic", ran("1 2 3", 0, true))),
-            new Situation("visits", USUAL, Run::listensNowAndThen, ran("1 2 3", 35, false)),
+            new Situation("visits", USUAL, run -> run.listensNowAndThen("visit"), ran("1 2 3", 35, false)),
+            new Situation("resets", USUAL, run -> run.listensNowAndThen("dash"), ran("1 2 3", 35, true)),
             new Situation(
                     "broken-link",
                     USUAL,
@@ -263,7 +264,7 @@ class PlainBrokerComparisonIT {
             this.broker = broker;
             name = situation.name;
             link = TcpProxy.to(port);
-            device = new PahoDevice(python, link.port(), name, situation.firmware);
+            device = new PahoDevice(python, name.equals("broken-link") ? link.port() : port, name, situation.firmware);
         }
 
         boolean isAtService() {
@@ -317,11 +318,10 @@ class PlainBrokerComparisonIT {
             }
         }
 
-        void listensNowAndThen() {
+        void listensNowAndThen(String report) {
             send("cmd", "1", "2", "3");
             for (String reading : situation.atBroker.readings) {
-                device.perform("visit " + reading);
-                await().until(() -> link.open() == 0);
+                device.perform(report + " " + reading);
             }
             device.wake();
             awaitLastCommand();
