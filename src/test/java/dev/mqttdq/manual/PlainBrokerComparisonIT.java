@@ -214,6 +214,8 @@ class PlainBrokerComparisonIT {
         assertThat(service.get("/status").body()).contains("the local broker is unreachable");
         plain.start();
         local.start();
+        await().atMost(Duration.ofMinutes(2))
+                .until(() -> service.bridge("readings").path("buffered").asInt(-1) == 0);
         play(pairs);
     }
 
