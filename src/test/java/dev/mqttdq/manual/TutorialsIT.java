@@ -260,6 +260,33 @@ class TutorialsIT {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void sendingCommands() throws Exception {
+        Programs.require("jq");
+        try (UserShell shell = shell()) {
+            ManualPage page = withFreePorts("docs/queues/sending-commands.md");
+            List<String> steps = page.blocks("sh");
+            assertThat(steps).hasSize(4);
+            Files.writeString(
+                    directory.resolve("sender.conf"), page.blocks("hocon").get(0));
+            shell.startJobs(steps.get(0));
+            await().until(() -> Ports.accepts(port("1884")));
+            shell.run(steps.get(1));
+
+            assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
+            assertThat(shell.run(steps.get(3))).isEqualTo(page.blocks("text").get(1));
+
+            shell.run(steps.get(1));
+            shell.run(steps.get(2));
+            assertThat(shell.run(steps.get(3).replace(".record.outcome", ".record.user")))
+                    .isEqualTo("request-17 pump-3\nrequest-18 null\n");
+            assertThat(shell.run(steps.get(2).replace("-u pump-3", "-u scheduler")))
+                    .contains("denied");
+            shell.run("mqtt-dq check --strict sender.conf");
+        }
+    }
+
     /** Follows the quick start up to its last step. */
     private ManualPage fillQueues(Mosquitto broker, UserShell shell) throws Exception {
         ports.put("1883", broker.port());
