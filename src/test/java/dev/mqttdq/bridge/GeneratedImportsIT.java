@@ -86,11 +86,20 @@ class GeneratedImportsIT {
                                     .containsAll(expected));
                 }
 
-                assertThat(arrivals(0, atSite, inCloud))
-                        .as("seed %d: %s", SEED, sets)
-                        .containsExactlyInAnyOrderElementsOf(expected);
+                List<String> actual = arrivals(0, atSite, inCloud);
+                for (int set = 0; set < SETS; set++) {
+                    assertThat(ofSet(set, actual))
+                            .as("seed %d: %s", SEED, sets.get(set))
+                            .containsExactlyInAnyOrderElementsOf(ofSet(set, expected));
+                }
             }
         }
+    }
+
+    private static List<String> ofSet(int set, List<String> arrivals) {
+        return arrivals.stream()
+                .filter(arrival -> arrival.contains(" " + set + "/"))
+                .toList();
     }
 
     private static List<String> generate(int set, Random random) {
@@ -114,9 +123,14 @@ class GeneratedImportsIT {
         return values.get(random.nextInt(values.size()));
     }
 
+    /** By default, mosquitto unsubscribes from the filter of an out line, even if an earlier in line needs it. */
     private static List<String> connection(int set, Mosquitto cloud, List<String> topics) {
         return Stream.concat(
-                        Stream.of("connection c" + set, "address " + cloud.address(), "notifications false"),
+                        Stream.of(
+                                "connection c" + set,
+                                "address " + cloud.address(),
+                                "notifications false",
+                                "bridge_attempt_unsubscribe false"),
                         topics.stream())
                 .toList();
     }

@@ -78,6 +78,22 @@ class ConfigurationWriterTest {
         assertThat(fixture.service.state().generation()).isEqualTo(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"c.conf", "c.yaml", "c.json"})
+    void anOutcomeQueueWithoutSettingsSurvivesEdits(String name) {
+        String queues = "queues.declare { q { topic_filter = a, outcome_queue = results }, results {} }";
+        Fixture fixture = start(name, ConfigFileFormats.render(name, tree(PRESENT + queues)));
+        Configuration before = fixture.service.current();
+        String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
+
+        fixture.writer.write("local.keepalive_s = 31", Optional.empty(), ConfigurationWriter.Mode.PATCH);
+        assertThat(fixture.service.current().queues()).isEqualTo(before.queues());
+        fixture.writer.write(shown.replace("up/", "down/"), Optional.empty());
+        assertThat(fixture.service.current().queues().declared())
+                .containsKey("results")
+                .isEqualTo(before.queues().declared());
+    }
+
     @Test
     void saysThatARemovedUserStaysInThePasswordFile() throws IOException {
         Path passwords = Files.writeString(directory.resolve("passwords"), "pump:$2y$05$" + "a".repeat(53));
