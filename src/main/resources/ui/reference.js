@@ -132,7 +132,7 @@ function Reference() {
     description().then(root => setState({api: new Api(root)}), failure => setState({error: failure.message}));
   }, []);
   const all = api ? Object.entries(api.root.paths).flatMap(([path, item]) => METHODS.filter(method => item[method])
-    .map(method => ({api, method, path, base: (item.servers ?? api.root.servers)[0].url, operation: item[method]}))) : [];
+    .map(method => ({api, method, path, base: api.root.servers[0].url, operation: item[method]}))) : [];
   return html`
     <header class="top">
       <a class="brand" href="./"><${Logo} /> <span>mqtt-dq</span></a>
@@ -142,7 +142,7 @@ function Reference() {
     <main>
       <h1>REST API</h1>
       ${error && html`<div class="banner bad" role="alert">${error}</div>`}
-      ${api && html`<p class="muted">${prose(api.root.info.description)} OpenAPI document: <a href=${`${ROOT}${api.root.servers[0].url}/openapi.json`}>openapi.json</a></p>`}
+      ${api && html`<p class="muted">${prose(api.root.info.description)} OpenAPI document: <a href=${`${ROOT}${api.root.servers[0].url}/plugin_api/emqx_bridge_mqtt_dq/openapi.json`}>openapi.json</a></p>`}
       ${(api?.root.tags ?? []).map(tag => html`
         <section class="card operations" key=${tag.name}>
           <h2>${tag.name}</h2><p class="muted">${prose(tag.description)}</p>

@@ -44,6 +44,7 @@ import tools.jackson.databind.node.ObjectNode;
 class OpenApiTest {
 
     private static final JsonMapper JSON = new JsonMapper();
+    private static final String PLUGIN_PREFIX = PluginApi.BASE.substring(PluginApi.ROOT.length());
     private static final SchemaRegistry SCHEMAS = SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
 
     /** They need a file, another server, dead letters of queues, a running bridge or queue, or a client. */
@@ -175,8 +176,8 @@ class OpenApiTest {
                 .path("paths");
         return paths.properties().stream()
                 .flatMap(path -> path.getValue().propertyNames().stream()
-                        .filter(method -> !method.equals("servers"))
-                        .map(method -> method.toUpperCase(Locale.ROOT) + " " + path.getKey()));
+                        .map(method -> method.toUpperCase(Locale.ROOT) + " "
+                                + path.getKey().replace(PLUGIN_PREFIX, "")));
     }
 
     /** With the examples of all that an operation wants to know. */
@@ -272,6 +273,25 @@ class OpenApiTest {
         assertAnswer("POST", "/queues", PluginApi.ROOT + "/queues", queue, 200);
         assertAnswer("GET", "/queue/{name}/group", PluginApi.ROOT + "/queue/commands/group?group=pump-3", "", 200);
         assertAnswer("DELETE", "/clients", PluginApi.ROOT + "/clients?clientid=nobody", "", 404);
+    }
+
+    /** openapi-generator applies its host only to the main server, and exports the models beside its own classes. */
+    @Test
+    void suitsGeneratedClients() {
+        assertThat(description.path("paths").findValues("servers")).isEmpty();
+        assertThat(description.at("/components/schemas").propertyNames())
+                .doesNotContain("Configuration", "ApiClient", "ApiResponse", "ApiException");
+        assertThat(description.findValues("enum"))
+                .as("a generated enum has one type")
+                .allSatisfy(values -> assertThat(values.valueStream()
+                                .filter(value -> !value.isNull())
+                                .map(JsonNode::getNodeType)
+                                .distinct())
+                        .hasSize(1));
+        assertThat(Stream.of("application/zip", "application/x-ndjson")
+                        .flatMap(type -> description.findValues(type).stream()))
+                .isNotEmpty()
+                .allMatch(download -> download.at("/schema/format").asString("").equals("binary"));
     }
 
     @Test
@@ -381,13 +401,13 @@ class OpenApiTest {
                 .isNotEmpty();
     }
 
-    /** Where a described path begins: some have a server of their own. */
+    /** The tests name a path without the plugin's prefix. */
+    private String prefix(String path) {
+        return description.path("paths").has(path) ? "" : PLUGIN_PREFIX;
+    }
+
     private String base(String path) {
-        JsonNode own = description.path("paths").path(path).path("servers");
-        return (own.isMissingNode() ? description.path("servers") : own)
-                .path(0)
-                .path("url")
-                .asString("");
+        return description.at("/servers/0/url").asString() + prefix(path);
     }
 
     private JsonNode resolved(JsonNode node) {
@@ -395,7 +415,7 @@ class OpenApiTest {
     }
 
     private JsonNode operation(String method, String path) {
-        return description.path("paths").path(path).path(method.toLowerCase(Locale.ROOT));
+        return description.path("paths").path(prefix(path) + path).path(method.toLowerCase(Locale.ROOT));
     }
 
     private void assertDescribed(JsonNode reference, HttpResponse<String> actual) {

@@ -62,7 +62,9 @@ final class PublicInterface {
                     if (!operation.has("responses")) {
                         return;
                     }
-                    String route = method.toUpperCase(Locale.ROOT) + " " + path.replaceAll("\\{\\w+}", "{}");
+                    // Releases before 0.11.0 have this prefix in the server's URL.
+                    String relative = path.replace("/plugin_api/emqx_bridge_mqtt_dq", "");
+                    String route = method.toUpperCase(Locale.ROOT) + " " + relative.replaceAll("\\{\\w+}", "{}");
                     for (JsonNode parameter : operation.path("parameters")) {
                         if (resolve(parameter, api).path("in").asString().equals("query")) {
                             entries.add("route " + route + " ?"
