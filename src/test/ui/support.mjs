@@ -25,7 +25,8 @@ try {
   await page.getByLabel('Order of the groups').selectOption('backlog');
   await groups.first().getByText('devices/pump-3').waitFor();
   await look('queue');
-  await forManual('queue', 990);
+  await page.getByRole('heading', {name: 'Connect a device'}).click();
+  await forManual('queue', 1060);
   await page.getByLabel('Find a group').fill('pump');
   await groups.nth(1).waitFor({state: 'detached'});
   await groups.click();

@@ -34,7 +34,7 @@ export function DisconnectButton({client: {clientid, username = ''}, act}) {
   return html`
     <${ConfirmButton} label="Disconnect" title=${`Disconnect ${clientid}?`} action="Disconnect" danger
                       onConfirm=${() => act(() => api.disconnect(clientid, username), `${clientid} was disconnected.`)}>
-      <p>As after a lost link, its will is published, and a message in flight has had one more failed delivery. The client may reconnect.</p>
+      <p>Its will is published, and a message in flight is delivered again. The client may reconnect.</p>
     <//>`;
 }
 

@@ -147,7 +147,7 @@ function App() {
       </section>`}
     ${page === 'config' && data?.config.notes && html`
       <details class="banner">
-        <summary>Notes on default values: ${data.config.notes.length}</summary>
+        <summary>Notes: ${data.config.notes.length}</summary>
         <ul>${data.config.notes.map(note => html`<li key=${note}>${note}</li>`)}</ul>
       </details>`}
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>

@@ -11,7 +11,7 @@ const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 const FIELDS = [
   {key: 'name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
   {key: 'topic_filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
-  {key: 'source', hint: 'local (the broker), listener (needs no broker), or the name of a remote; leave empty for the default'},
+  {key: 'source', hint: 'local (the broker), listener (needs no broker), the name of a remote, or (none) for an outcome queue; leave empty for the default'},
   {key: 'consumers', kind: 'choice', choices: ['', 'workers', 'devices'],
     hint: 'Workers share the messages; with devices, each device reads its own group'},
   {key: 'is_lastvalue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},

@@ -134,7 +134,7 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
             ${queue.paused ? 'Resume' : 'Pause'}</button>
         </div>
         <p class="route">
-          <code>${queue.topic_filter}</code> <span class="arrow" aria-label="is consumed as">→</span>
+          ${queue.source === '(none)' ? 'no source' : html`<code>${queue.topic_filter}</code>`} <span class="arrow" aria-label="is consumed as">→</span>
           <code>$queue/${name}${queue.consumers === 'devices' && `/${queue.topic_filter.replace('+', '<device>')}`}</code>
         </p>
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
