@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 
 /** The examples of the installation pages fit the image and the chart. This needs neither Docker nor a cluster. */
 class InstallExamplesTest {
@@ -46,6 +47,19 @@ class InstallExamplesTest {
         Object data = at(resources, "ConfigMap/mqtt-dq", "data");
         assertThat(at(data, "application.yaml")).isEqualTo("mqtt-dq:\n  defaults: v2\n");
         assertValid("defaults = v2\n" + at(data, "bridges.conf"), Set.of("EMQXDQ_CLOUD_PASSWORD"));
+    }
+
+    @Test
+    void deviceValuesHoldAValidConfiguration() throws IOException {
+        String values = ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml").stream()
+                .filter(block -> block.contains("passwordFile"))
+                .findFirst()
+                .orElseThrow();
+
+        // These stand in for the certificate and the password file that the chart adds.
+        String listener = "listener { address = localhost, users.pump-3 = \"{bcrypt}%s\" }\n"
+                .formatted(new BCryptPasswordEncoder().encode("secret"));
+        assertValid("defaults = v2\n" + listener + values.substring(values.indexOf("local.server")), Set.of());
     }
 
     /** Argo CD renders without a cluster, and repeatedly. */

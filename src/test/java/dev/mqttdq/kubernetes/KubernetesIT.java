@@ -272,9 +272,9 @@ class KubernetesIT {
             Shell.run(site.helmTest());
             assertThat(Shell.run("""
                     mosquitto_pub -h "$1" -q 1 -t devices/pump-3/cmd/valve -m open
-                    mosquitto_pub -h "$2" -p 1884 -u pump-3 -P secret -q 1 -r -t devices/pump-3/state/rpm -m 900
+                    mosquitto_pub -h "$2" -p 1884 -u pump-3 -P secret -q 1 -r -t devices/pump-3/data/rpm -m 900
                     mosquitto_sub -h "$2" -p 1884 -u pump-3 -P secret -q 1 -C 1 -W 60 -t 'devices/pump-3/cmd/#'
-                    mosquitto_sub -h "$1" -C 1 -W 60 -t devices/pump-3/state/rpm
+                    mosquitto_sub -h "$1" -C 1 -W 60 -t devices/pump-3/data/rpm
                     """, ControlPlane.HOST, site.pod(0).address)).contains("open\n900");
             assertThat(traffic.connections("pump-3"))
                     .as("the device needs no account at the broker")
