@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.notify.InstanceReport;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
@@ -15,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -33,10 +36,23 @@ final class OwnReport implements InstanceReport {
     private final MessageQueues queues;
     private final Supplier<Optional<Instant>> certificateExpiry;
     private final Supplier<Optional<String>> certificateProblem;
+    private final BooleanSupplier refusesClients;
 
     @Autowired
-    OwnReport(ConfigurationService configurations, Engine engine, MessageQueues queues, Certificates certificates) {
-        this(configurations, engine, queues, certificates::earliest, certificates::problem);
+    OwnReport(
+            ConfigurationService configurations,
+            Engine engine,
+            MessageQueues queues,
+            Certificates certificates,
+            Flows flows,
+            LongSupplier nanoTime) {
+        this(
+                configurations,
+                engine,
+                queues,
+                certificates::earliest,
+                certificates::problem,
+                () -> flows.listenerSources().bridgesMayMissMessages(nanoTime.getAsLong()));
     }
 
     OwnReport(
@@ -44,7 +60,9 @@ final class OwnReport implements InstanceReport {
             Engine engine,
             MessageQueues queues,
             Supplier<Optional<Instant>> certificateExpiry,
-            Supplier<Optional<String>> certificateProblem) {
+            Supplier<Optional<String>> certificateProblem,
+            BooleanSupplier refusesClients) {
+        this.refusesClients = refusesClients;
         this.certificateProblem = certificateProblem;
         this.configurations = configurations;
         this.engine = engine;
@@ -69,7 +87,7 @@ final class OwnReport implements InstanceReport {
                                 + queue.stats().problem()))
                 .or(configurations::nameQuestion)
                 .or(certificateProblem)
-                .orElse(null);
+                .orElse(refusesClients.getAsBoolean() ? "the listener refuses a client; see the site's status" : null);
     }
 
     @Override

@@ -82,7 +82,8 @@ class OwnReportTest {
                 new DiskEngine(service.current(), InstantSource.system()),
                 none,
                 () -> Optional.of(EXPIRY),
-                Optional::empty);
+                Optional::empty,
+                () -> false);
     }
 
     /** As headquarters reads it. */

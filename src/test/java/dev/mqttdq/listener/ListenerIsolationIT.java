@@ -283,6 +283,18 @@ class ListenerIsolationIT {
         await().until(() -> service.bridge("up").path("status").asString().equals("partial"));
     }
 
+    @Test
+    void headquartersLearnsOfARefusalThatMatchesNoBridge() {
+        start("notify.at = [cloud]");
+        try (WireClient headquarters = WireClient.mqtt5(site.remote.port(), "headquarters")) {
+            headquarters.subscribe("#");
+
+            connect(MqttVersion.MQTT_5, "stray").publish("typo/1", "x", 1, 1);
+
+            await().until(() -> WireClient.text(headquarters.nextPublish()).contains("the listener refuses a client"));
+        }
+    }
+
     private List<String> severities(String queue) {
         return ServiceProcess.parse(service.queues().send("GET", "/queue/" + queue, ""))
                 .findValuesAsString("severity");
