@@ -305,12 +305,14 @@ class SourceFaultsIT {
                 queue.awaitSize(50);
                 assertThat(notes.others(List.of(prefix + "b"), server)).isEmpty();
                 Publisher.publishAll(real, 50, 1, "during");
-                assertThat(side.awaitSubscribed().state().warnings()).isEmpty();
+                assertThat(side.awaitSubscribed().state().warnings())
+                        .allMatch(warning -> warning.kind().equals("unsubscribe_pending"));
                 assertThat(queue.awaitSize(100).subList(50, 100))
                         .extracting(BridgeMessage::topic)
                         .containsOnly("during");
                 await().untilAsserted(() ->
                         assertThat(notes.others(List.of(), server)).containsExactly(prefix + "b"));
+                await().untilAsserted(() -> assertThat(side.state().warnings()).isEmpty());
             }
         }
     }
