@@ -168,6 +168,24 @@ class DeviceSupportIT {
                 .doesNotContain("Nothing is known"));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void anOutcomeNamesTheUserAtAnyInstance(int instance) {
+        String id = "user-" + instance;
+        send("{'topic': 'd/" + id + "/cmd', 'payload': ''}");
+        try (WireClient device = WireClient.connected(
+                nodes.get(instance).awaitListener(),
+                connect -> connect.clientId(id).username("one").password("secret".getBytes(StandardCharsets.UTF_8)))) {
+            device.subscribe("d/" + id + "/cmd");
+            device.puback(device.nextPublish(), 0);
+
+            await().untilAsserted(
+                            () -> assertThat(view(nodes.get(0), "commands", id).outcomes())
+                                    .extracting(GroupView.Outcome::username)
+                                    .containsExactly("one"));
+        }
+    }
+
     @Test
     void anOutcomeShowsItsCorrelationData() {
         send("{'topic': 'd/job/cmd', 'payload': '', 'properties': {'correlation_data': 'am9iLTc='}}");
