@@ -13,8 +13,6 @@ import paho.mqtt.client as mqtt
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
-CONNACK_BYTES = 4
-
 port, name, version, session, *filters = sys.argv[1:]
 clients = []
 greetings = []
@@ -98,12 +96,17 @@ def visit(payload):
             pass
 
 
-def dash(payload):
+def dash(commands, payload):
     """Like visit, but it reads nothing at all. The reset then discards its DISCONNECT."""
     client = new_client()
     client.reconnect()
-    client.socket().setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, CONNACK_BYTES + 1)
-    select.select([client.socket()], [], [], 10)
+    link = client.socket()
+    # A server that is still sending its commands would fail at the reset, and miss the report.
+    while select.select([link], [], [], 10)[0]:
+        unread = link.recv(4096, socket.MSG_PEEK)
+        if not unread or unread.count(b"/cmd/") >= int(commands):
+            break
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, len(unread) + 1)
     publish("data", payload, 0)
     client.disconnect()
 

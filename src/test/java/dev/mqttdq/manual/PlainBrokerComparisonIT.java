@@ -65,7 +65,11 @@ class PlainBrokerComparisonIT {
                     ALL,
                     new Difference("Publishes on a denied topic", ran("1 2 3", 0, true))),
             new Situation("visits", USUAL, run -> run.listensNowAndThen("visit"), ran("1 2 3", 35, false)),
-            new Situation("resets", USUAL, run -> run.listensNowAndThen("dash"), ran("1 2 3", 35, true)),
+            new Situation(
+                    "resets",
+                    USUAL,
+                    run -> run.listensNowAndThen(run.isAtService() ? "dash 1" : "dash 3"),
+                    ran("1 2 3", 35, true)),
             new Situation(
                     "broken-link",
                     USUAL,
