@@ -122,7 +122,6 @@ final class Scenario {
             Map.entry("clientid", List.of("device-HOST")),
             Map.entry("clientid_prefix", List.of("north-HOST-")),
             Map.entry("topic_aliases", List.of(false)),
-            Map.entry("require_site_tags", List.of(false)),
             Map.entry("proto_ver", List.of("v4", "v5")),
             Map.entry("keepalive_s", List.of(10)),
             Map.entry("receive_maximum", List.of(1, 10)),
@@ -493,6 +492,7 @@ final class Scenario {
     private String derivedRemoteSettings() {
         int choice = Math.floorMod(remote.hashCode(), 6);
         return ", unsubscribe_delay = " + List.of("auto", "0", "20s").get(choice % 3)
+                + (choice % 2 == 0 ? ", require_site_tags = false" : "")
                 + (remote.contains("profile") && choice < 3 ? ", profile_limits.max_inflight_qos2 = 10" : "");
     }
 

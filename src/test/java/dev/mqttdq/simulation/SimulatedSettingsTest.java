@@ -40,6 +40,7 @@ class SimulatedSettingsTest {
     private static final Set<String> DERIVED = Set.of(
             "profile_limits",
             "unsubscribe_delay",
+            "require_site_tags",
             "session_expiry_s",
             "queue.when_full",
             "enable",
