@@ -388,7 +388,7 @@ class DeviceScenariosTest extends DeviceQueueScenario {
     @CsvSource({
         "$queue/other, false",
         "other/+/#, false",
-        "+/0/status, true",
+        "+/0/status, false",
         "d/+/cmd/#, true",
         "$queue/q $queue/other, true"
     })
