@@ -14,14 +14,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures each {@link Launch} beside mosquitto's own bridge, with {@code mosquitto_pub} and {@code mosquitto_sub} as
  * the clients. The bridges take turns, and each ratio is computed within a turn. Prints a table in Markdown.
  *
- * <p>Arguments: the number of measured turns (5), and the launches (all).
+ * <p>Arguments: the number of measured turns (5), and the launches (those of this build).
  */
 final class ClientsBench {
 
@@ -30,6 +29,10 @@ final class ClientsBench {
 
     private static final int PAYLOAD_BYTES = 256;
     private static final int WARM_UP_TURNS = Scale.of(3, 1);
+
+    /** The turns, including the warm-up, whose processor time is reported. */
+    private static final int FIRST_TURNS = Scale.of(5, 1);
+
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final Path directory;
@@ -45,8 +48,7 @@ final class ClientsBench {
 
     public static void main(String[] args) throws Exception {
         int turns = args.length > 0 ? Integer.parseInt(args[0]) : 5;
-        List<Launch> launches =
-                args.length > 1 ? Stream.of(args).skip(1).map(Launch::valueOf).toList() : List.of(Launch.values());
+        List<Launch> launches = Launch.parse(args, 1, Launch.CURRENT);
         Path directory = Files.createTempDirectory("clients-bench");
         try {
             new ClientsBench(directory).run(turns, launches);
@@ -62,22 +64,29 @@ final class ClientsBench {
             for (Launch launch : launches) {
                 subjects.add(new Service(launch));
             }
+            int firstTurns = Math.min(FIRST_TURNS, WARM_UP_TURNS + turns);
+            subjects.forEach(subject -> subject.atStart = processorTime(subject.pid()));
             for (int turn = -WARM_UP_TURNS; turn < turns; turn++) {
                 for (Subject subject : subjects) {
                     Rates rates = new Rates(subject.live(), subject.draining());
                     System.err.printf("%d %s: %s%n", turn, subject.title, rates);
+                    if (turn + WARM_UP_TURNS < firstTurns) {
+                        subject.inFirstTurns = processorTime(subject.pid()).minus(subject.atStart);
+                    }
                     if (turn >= 0) {
                         subject.turns.add(rates);
                     }
                 }
             }
-            System.out.println(
-                    "| Bridge | Live, messages/s | Ratio | Draining, messages/s | Ratio |\n|---|---:|---:|---:|---:|");
+            System.out.printf(
+                    "| Bridge | Live, messages/s | Ratio | Draining, messages/s | Ratio | Processor time for the first %,d, s |%n|---|---:|---:|---:|---:|---:|%n",
+                    2 * MESSAGES * firstTurns);
             subjects.forEach(subject -> System.out.printf(
-                    "| %s | %s | %s |%n",
+                    "| %s | %s | %s | %.1f |%n",
                     subject.title,
                     cells(subject, subjects.get(0), Rates::live),
-                    cells(subject, subjects.get(0), Rates::draining)));
+                    cells(subject, subjects.get(0), Rates::draining),
+                    subject.inFirstTurns.toMillis() / 1e3));
         } finally {
             subjects.forEach(Subject::close);
         }
@@ -95,6 +104,12 @@ final class ClientsBench {
                 ? "%,.0f |".formatted(median)
                 : "%,.0f | %.2f (%.2f–%.2f)"
                         .formatted(median, ratios[ratios.length / 2], ratios[0], ratios[ratios.length - 1]);
+    }
+
+    static Duration processorTime(long pid) {
+        return ProcessHandle.of(pid)
+                .flatMap(process -> process.info().totalCpuDuration())
+                .orElseThrow();
     }
 
     static ProcessBuilder client(String program, Mosquitto broker, String... arguments) {
@@ -127,6 +142,8 @@ final class ClientsBench {
         final String title;
         final Mosquitto remote = BridgeBench.broker();
         final List<Rates> turns = new ArrayList<>();
+        Duration atStart = Duration.ZERO;
+        Duration inFirstTurns = Duration.ZERO;
         private final Path arrivals = directory.resolve("arrivals");
 
         Subject(String title) {
@@ -134,6 +151,8 @@ final class ClientsBench {
         }
 
         abstract Mosquitto local();
+
+        abstract long pid();
 
         abstract void awaitStored();
 
@@ -196,6 +215,11 @@ final class ClientsBench {
             return local;
         }
 
+        @Override
+        long pid() {
+            return local.pid();
+        }
+
         /** The broker has queued a message when it acknowledges it. */
         @Override
         void awaitStored() {}
@@ -229,6 +253,11 @@ final class ClientsBench {
         @Override
         Mosquitto local() {
             return local;
+        }
+
+        @Override
+        long pid() {
+            return service.pid();
         }
 
         /** A turn publishes twice. */

@@ -10,13 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures the resident memory of a service with one bridge, for each {@link Launch} at the same time: after an idle
  * minute, and after a minute with 200 messages/s that arrive one by one. Prints a table in Markdown.
  *
- * <p>Arguments: JVM options for one more row.
+ * <p>Arguments: the launches (those of this build), and JVM options for one more row.
  */
 final class RestBench {
 
@@ -27,12 +28,15 @@ final class RestBench {
 
     private RestBench() {}
 
-    public static void main(String[] options) throws Exception {
+    public static void main(String[] args) throws Exception {
+        String[] options = Stream.of(args).filter(word -> word.startsWith("-")).toArray(String[]::new);
+        String[] launches =
+                Stream.of(args).filter(word -> !word.startsWith("-")).toArray(String[]::new);
         Path directory = Files.createTempDirectory("rest-bench");
         Map<String, ServiceProcess> services = new LinkedHashMap<>();
         try (Mosquitto local = BridgeBench.broker();
                 Mosquitto remote = BridgeBench.broker()) {
-            for (Launch launch : Launch.values()) {
+            for (Launch launch : Launch.parse(launches, 0, Launch.CURRENT)) {
                 services.put(launch.title, start(launch.applyTo(builder(directory, launch.name(), local, remote))));
             }
             if (options.length > 0) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
@@ -26,83 +26,79 @@ import org.springframework.util.FileSystemUtils;
  * Measures the messages that a default mosquitto acknowledges to a device and that never reach the remote, at 200 per
  * second: when the service restarts, and when the broker is down for 20 s. Prints a table in Markdown.
  *
- * <p>Arguments: the launches (LAUNCHER and JAR). The broker outage runs with the first.
+ * <p>Arguments: the launches (those of this build). They take turns. The broker outage runs with the first.
  */
-final class RestartBench {
+final class RestartBench implements AutoCloseable {
+
+    private static final int TURNS = Scale.of(5, 1);
 
     private static final int RATE = 200;
     private static final Duration OUTAGE = Duration.ofSeconds(Scale.of(20, 1));
     private static final String TOPIC = "devices/1";
 
-    private final Mosquitto local;
-    private final Subscriber cloud;
+    // The test kit raises the queue limit, and this line restores mosquitto's default.
+    private final Mosquitto local =
+            Mosquitto.builder().lines("max_queued_messages 1000").build();
+    private final Mosquitto remote = Mosquitto.started();
+    private final Subscriber cloud = Subscriber.to(remote, TOPIC);
+    private final List<Result> restarts = new ArrayList<>();
+    private final Launch launch;
     private final Publisher device;
     private final ServiceProcess.Builder builder;
     private ServiceProcess service;
     private int lostBefore;
 
-    private RestartBench(Mosquitto local, Subscriber cloud, Publisher device, ServiceProcess.Builder builder) {
-        this.local = local;
-        this.cloud = cloud;
-        this.device = device;
-        this.builder = builder;
-        service = builder.start();
+    private record Result(double seconds, int lost) {}
+
+    private RestartBench(Launch launch, Path directory) throws IOException {
+        this.launch = launch;
+        local.start();
+        device = Publisher.to(local);
+        builder = launch.applyTo(ServiceProcess.builder("restart-" + launch, directory.resolve(launch.name())))
+                .config("""
+                defaults = v2
+                local.server = "%s"
+                remotes.cloud.server = "%s"
+                bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
+                """.formatted(local.address(), remote.address()));
+        service = builder.start().awaitReady();
+        service.status().awaitOk("up");
     }
 
     public static void main(String[] args) throws Exception {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(2));
-        List<Launch> launches =
-                args.length > 0 ? Stream.of(args).map(Launch::valueOf).toList() : List.of(Launch.LAUNCHER, Launch.JAR);
-        System.out.println("| Event | Launch | Start to first stored message | Lost |\n|---|---|---:|---:|");
-        for (Launch launch : launches) {
-            Path directory = Files.createTempDirectory("restart-bench");
-            // The test kit raises the queue limit, and this line restores mosquitto's default.
-            try (Mosquitto local = Mosquitto.builder()
-                            .lines("max_queued_messages 1000")
-                            .build();
-                    Mosquitto remote = Mosquitto.started()) {
-                local.start();
-                ServiceProcess.Builder builder = ServiceProcess.builder("restart-bench", directory.resolve("data"))
-                        .config("""
-                        defaults = v2
-                        local.server = "%s"
-                        remotes.cloud.server = "%s"
-                        bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
-                        """.formatted(local.address(), remote.address()));
-                try (Subscriber cloud = Subscriber.to(remote, TOPIC);
-                        Publisher device = Publisher.to(local)) {
-                    new RestartBench(local, cloud, device, launch.applyTo(builder))
-                            .run(launch, launch == launches.get(0));
-                }
-            } finally {
-                FileSystemUtils.deleteRecursively(directory);
+        Path directory = Files.createTempDirectory("restart-bench");
+        List<RestartBench> subjects = new ArrayList<>();
+        try {
+            for (Launch launch : Launch.parse(args, 0, Launch.CURRENT)) {
+                subjects.add(new RestartBench(launch, directory));
             }
+            for (int turn = 0; turn < TURNS; turn++) {
+                for (RestartBench subject : subjects) {
+                    subject.restarts.add(subject.measure(subject::restartService));
+                }
+            }
+            System.out.println(
+                    "| Event | Launch | Start to first stored message, s | Most lost |\n|---|---|---:|---:|");
+            subjects.forEach(subject -> subject.report("mqtt-dq restarts", subject.restarts));
+            subjects.get(0).reportOutage();
+        } finally {
+            subjects.forEach(RestartBench::close);
+            FileSystemUtils.deleteRecursively(directory);
         }
     }
 
-    private void run(Launch launch, boolean withOutage) throws IOException, InterruptedException {
-        try {
-            service.awaitReady();
-            await().until(() -> service.bridge("up").path("status").asString().equals("ok"));
-            report("mqtt-dq restarts", launch, withTraffic(this::restartService));
-            if (launch != Launch.JAR) {
-                Launch.invalidateArchive();
-                report("mqtt-dq restarts without its archive", launch, withTraffic(this::restartService));
-            }
-            if (withOutage) {
-                local.stop();
-                TimeUnit.SECONDS.sleep(OUTAGE.toSeconds());
-                local.start();
-                device.reconnect();
-                report("The broker is down for 20 s", launch, withTraffic(this::untilStored));
-            }
-        } finally {
-            service.close();
-        }
+    private void reportOutage() throws InterruptedException {
+        local.stop();
+        TimeUnit.SECONDS.sleep(OUTAGE.toSeconds());
+        local.start();
+        device.reconnect();
+        report("The broker is down for 20 s", List.of(measure(this::untilStored)));
     }
 
     private Duration restartService() {
-        cloud.awaitDistinct(RATE);
+        // Meanwhile, the compiler of the previous subject comes to rest.
+        cloud.awaitDistinct(cloud.log().firstArrivals(TOPIC).size() + RATE);
         service.terminate();
         service = builder.start();
         Duration start = untilStored();
@@ -135,7 +131,8 @@ final class RestartBench {
         }
     }
 
-    private void report(String event, Launch launch, Duration start) {
+    private Result measure(Supplier<Duration> event) throws InterruptedException {
+        Duration start = withTraffic(event);
         device.awaitAcknowledged();
         // A topic keeps its order, so nothing is under way once its last message has arrived.
         long last = Collections.max(device.acknowledged().get(TOPIC));
@@ -144,8 +141,30 @@ final class RestartBench {
                 .missing(device.acknowledged(), topic -> topic)
                 .getOrDefault(TOPIC, Set.of())
                 .size();
-        System.out.printf(
-                "| %s | %s | %.1f s | %d |%n", event, launch.title, start.toMillis() / 1e3, lost - lostBefore);
+        Result result = new Result(start.toMillis() / 1e3, lost - lostBefore);
         lostBefore = lost;
+        return result;
+    }
+
+    private void report(String event, List<Result> results) {
+        double[] seconds =
+                results.stream().mapToDouble(Result::seconds).sorted().toArray();
+        System.out.printf(
+                "| %s | %s | %.1f (%.1f–%.1f) | %d |%n",
+                event,
+                launch.title,
+                seconds[seconds.length / 2],
+                seconds[0],
+                seconds[seconds.length - 1],
+                results.stream().mapToInt(Result::lost).max().orElseThrow());
+    }
+
+    @Override
+    public void close() {
+        service.close();
+        device.close();
+        cloud.close();
+        local.close();
+        remote.close();
     }
 }

@@ -13,15 +13,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Drains backlogs to a remote over TLS in the launcher's two modes, beside the same service without TLS and beside
+ * Drains backlogs to a remote over TLS, beside the same service without TLS and beside
  * mosquitto's bridge with TLS. The bridges take turns, and each ratio is computed within a turn. Prints a table in
  * Markdown. {@code MQTT_DQ_NATIVE_CRYPTO=false} measures the JDK's cryptography.
  *
- * <p>Arguments: the number of measured turns (5), and the launches (LAUNCHER LOW_MEMORY).
+ * <p>Arguments: the number of measured turns (5), and the launches (IMAGE LOW_MEMORY).
  */
 final class TlsBench {
 
@@ -49,9 +48,7 @@ final class TlsBench {
 
     public static void main(String[] args) throws Exception {
         int turns = args.length > 0 ? Integer.parseInt(args[0]) : 5;
-        List<Launch> launches = args.length > 1
-                ? Stream.of(args).skip(1).map(Launch::valueOf).toList()
-                : List.of(Launch.LAUNCHER, Launch.LOW_MEMORY);
+        List<Launch> launches = Launch.parse(args, 1, List.of(Launch.IMAGE, Launch.LOW_MEMORY));
         Path directory = Files.createTempDirectory("tls-bench");
         TlsBench bench = new TlsBench(directory);
         try {
@@ -170,21 +167,15 @@ final class TlsBench {
             remote.start();
             Path arrivals = directory.resolve("arrivals");
             Process subscriber = ClientsBench.subscribe(remote, messages, arrivals);
-            Duration before = processorTime();
+            Duration before = ClientsBench.processorTime(pid());
             thaw();
             ClientsBench.awaitSuccess(subscriber);
-            Duration used = processorTime().minus(before);
+            Duration used = ClientsBench.processorTime(pid()).minus(before);
             // From the first message to the last, so that the back-off before a reconnect does not count.
             List<String> seconds = Files.readAllLines(arrivals);
             return new Drain(
                     messages / (Double.parseDouble(seconds.get(messages)) - Double.parseDouble(seconds.get(1))),
                     used.toNanos() / 1e3 / messages);
-        }
-
-        private Duration processorTime() {
-            return ProcessHandle.of(pid())
-                    .flatMap(process -> process.info().totalCpuDuration())
-                    .orElseThrow();
         }
     }
 
