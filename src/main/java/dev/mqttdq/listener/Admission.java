@@ -10,7 +10,10 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.SocketAddress;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -24,9 +27,11 @@ import java.util.function.IntSupplier;
  * Limits the number of connections: in total, unauthenticated, and anonymous. Unauthenticated connections cannot lock
  * others out: at their limit, the oldest one from the busiest address is evicted.
  *
- * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. A permit is not held,
- * so a slow client delays nobody. The newest connection goes first, because the oldest is the most likely to time out
- * halfway and waste the work. Confined to the listener's thread.
+ * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. The newest connection
+ * goes first, because the oldest is the most likely to time out halfway and waste the work.
+ *
+ * <p>TLS handshakes in progress have their own limit, at which further logins wait. If those evicted them instead, slow
+ * devices would keep displacing each other. Confined to the listener's thread.
  */
 final class Admission {
 
@@ -40,11 +45,14 @@ final class Admission {
     /** A waiting connection holds much less memory than one in the middle of its login. */
     private static final int WAITING_PER_ACTIVE = 4;
 
+    private static final int WAITING_PER_HANDSHAKE = 2;
+
     private final Limits limits;
     private final ConnectionLimit connectionLimit;
     private final ListenerReports reports;
     private final IntSupplier passwordBacklog;
     private final PendingConnections active = new PendingConnections();
+    private final PendingConnections handshaking = new PendingConnections();
     private final PendingConnections waiting = new PendingConnections();
     private final Map<Channel, Runnable> waitingLogins = new HashMap<>();
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -98,9 +106,10 @@ final class Admission {
     }
 
     private boolean makeRoom() {
-        PendingConnections larger = waiting.size() > active.size() ? waiting : active;
+        PendingConnections larger = Collections.max(
+                List.of(active, waiting, handshaking), Comparator.comparingInt(PendingConnections::size));
         // Unauthenticated connections alone must not degrade the status.
-        if (waiting.size() + active.size() > all.size() / 2) {
+        if (waiting.size() + active.size() + handshaking.size() > all.size() / 2) {
             reports.evicted(evictFrom(larger));
             return true;
         }
@@ -129,10 +138,15 @@ final class Admission {
 
     /** Starts the expensive part of a login now or later, but not after the connection has closed. */
     void awaitPermit(Channel channel, Runnable login) {
-        if (waiting.size() == 0 && freePermits() > 0) {
+        if (waiting.size() == 0 && freePermits() > 0 && hasRoomForHandshake(channel)) {
             login.run();
         } else if (active.remove(channel)) {
-            add(channel, waiting, WAITING_PER_ACTIVE * limits.unauthenticated());
+            add(
+                    channel,
+                    waiting,
+                    Math.max(
+                            WAITING_PER_ACTIVE * limits.unauthenticated(),
+                            WAITING_PER_HANDSHAKE * connectionLimit.handshakes()));
             waitingLogins.put(channel, login);
             schedulePoll(channel.eventLoop());
         }
@@ -140,6 +154,16 @@ final class Admission {
 
     private int freePermits() {
         return MAX_BACKLOG - handshakes.getQueue().size() - passwordBacklog.getAsInt();
+    }
+
+    /** At the limit, a handshake makes way only if it has stalled, or if its network has more than its share. */
+    private boolean hasRoomForHandshake(Channel next) {
+        if (handshaking.size() < connectionLimit.handshakes()) {
+            return true;
+        }
+        Channel oldest = handshaking.oldestOfBusiestNetwork();
+        return handshaking.age(oldest).compareTo(limits.connectDeadline()) >= 0
+                || handshaking.countInNetworkOf(oldest) > handshaking.countInNetworkOf(next) + 1;
     }
 
     private void schedulePoll(ScheduledExecutorService loop) {
@@ -159,8 +183,11 @@ final class Admission {
     /** Call it after each password check too. Polling alone would limit fast hashes to a few hundred a second. */
     void startWaiting() {
         for (int free = freePermits(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
-            skippedPolls = 0;
             Channel next = waiting.newestOfQuietestNetwork();
+            if (!hasRoomForHandshake(next)) {
+                return;
+            }
+            skippedPolls = 0;
             Runnable login = Objects.requireNonNull(waitingLogins.remove(next));
             waiting.remove(next);
             if (next.isActive()) {
@@ -170,13 +197,33 @@ final class Admission {
         }
     }
 
-    Executor handshakes() {
-        return handshakes;
+    /** Runs a connection's cryptography. The first task proves a complete ClientHello. */
+    Executor handshakesOf(Channel channel) {
+        return task -> {
+            // The executor's own thread may submit later tasks.
+            if (channel.eventLoop().inEventLoop()) {
+                handshakeBegan(channel);
+            }
+            handshakes.execute(() -> {
+                task.run();
+                // Polling alone would start only a few hundred handshakes a second.
+                if (!channel.eventLoop().isShuttingDown()) {
+                    channel.eventLoop().execute(this::startWaiting);
+                }
+            });
+        };
+    }
+
+    void handshakeBegan(Channel channel) {
+        if (active.remove(channel)) {
+            add(channel, handshaking, connectionLimit.handshakes());
+        }
     }
 
     /** Records that an accepted connection has authenticated, or has closed without doing so. */
     void loginEnded(Channel channel) {
         active.remove(channel);
+        handshaking.remove(channel);
         waiting.remove(channel);
         waitingLogins.remove(channel);
     }

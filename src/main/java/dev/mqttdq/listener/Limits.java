@@ -6,7 +6,7 @@ import java.time.Duration;
 /**
  * The fixed resource limits for each client and for all clients together.
  *
- * @param unauthenticated maximum unauthenticated connections; beyond it, the oldest are closed
+ * @param unauthenticated maximum unauthenticated connections without a TLS handshake; beyond it, the oldest are closed
  * @param connectDeadline timeout for the CONNECT on a port without TLS; waiting for a password check does not count
  * @param keepAlive maximum keep-alive of an MQTT 5 client, even if it requests none
  * @param packetBytes maximum size of a received packet, in bytes, except for an authenticated client's PUBLISH

@@ -157,7 +157,7 @@ final class ListenerSocket {
         LoginHandler login = new LoginHandler(context, channel, framer, timeout);
         if (tls != null) {
             pipeline.addLast(
-                    new DeferredTls(tls, login::awaitPermit, context.admission().handshakes()));
+                    new DeferredTls(tls, login::awaitPermit, context.admission().handshakesOf(channel)));
         }
         if (webSocket) {
             int packetBytes = context.limits().packetBytes();

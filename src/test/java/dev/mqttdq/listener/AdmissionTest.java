@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 class AdmissionTest {
@@ -23,8 +24,8 @@ class AdmissionTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final AtomicInteger backlog = new AtomicInteger(10_000);
     private Listener settings = ListenerFixture.open(0);
-    private final ConnectionLimit limit =
-            new ConnectionLimit(() -> settings, ConnectionLimit.Resources.HEAP_ONLY, () -> 0);
+    private final ConnectionLimit limit = new ConnectionLimit(
+            () -> settings, new ConnectionLimit.Resources(128 << 20, () -> Integer.MAX_VALUE, () -> 0), () -> 0);
     private final Admission admission =
             new Admission(Limits.DEFAULT, limit, new ListenerReports(meters, () -> 0), meters, backlog::get);
     private final List<EmbeddedChannel> channels = new ArrayList<>();
@@ -77,7 +78,65 @@ class AdmissionTest {
                 .isEqualTo(3);
     }
 
+    @Test
+    void furtherLoginsWaitForTheHandshakesInProgress() {
+        fillWithHandshakes(device -> "127.1." + device / 250 + "." + device % 250);
+
+        connect("127.0.0.2");
+        admission.startWaiting();
+        assertThat(started).isEmpty();
+
+        admission.loginEnded(channels.get(7));
+        admission.startWaiting();
+        assertThat(started).containsExactly(limit.handshakes());
+        assertThat(channels).allMatch(EmbeddedChannel::isOpen);
+    }
+
+    @Test
+    void idleConnectionsEvictOnlyEachOther() {
+        fillWithHandshakes(device -> "127.0.0.1");
+
+        for (int i = 0; i <= Limits.DEFAULT.unauthenticated(); i++) {
+            open("127.0.0.1");
+        }
+
+        assertThat(channels).filteredOn(channel -> !channel.isOpen()).containsExactly(channels.get(limit.handshakes()));
+    }
+
+    @Test
+    void stalledHandshakesMakeWayForAnotherNetworkAtOnceAndForTheirOwnLater() {
+        fillWithHandshakes(device -> "127.0.0.1");
+
+        connect("127.0.0.2");
+        assertThat(started).hasSize(1);
+        sendClientHello();
+        assertThat(channels).filteredOn(channel -> !channel.isOpen()).containsExactly(channels.get(0));
+
+        connect("127.0.0.1");
+        assertThat(started).hasSize(1);
+        channels.get(1).advanceTimeBy(10, TimeUnit.SECONDS);
+        admission.startWaiting();
+        assertThat(started).hasSize(2);
+    }
+
+    private void fillWithHandshakes(IntFunction<String> addresses) {
+        backlog.set(0);
+        for (int device = 0; device < limit.handshakes(); device++) {
+            open(addresses.apply(device));
+            sendClientHello();
+        }
+    }
+
+    private void sendClientHello() {
+        admission.handshakeBegan(channels.get(channels.size() - 1));
+    }
+
     private void connect(String address) {
+        int index = channels.size();
+        admission.awaitPermit(open(address), () -> started.add(index));
+    }
+
+    private EmbeddedChannel open(String address) {
         EmbeddedChannel channel = new EmbeddedChannel(DefaultChannelId.newInstance()) {
             @Override
             protected SocketAddress remoteAddress0() {
@@ -85,10 +144,9 @@ class AdmissionTest {
             }
         };
         channel.freezeTime();
-        int index = channels.size();
         channels.add(channel);
         assertThat(admission.admit(channel)).isTrue();
-        admission.awaitPermit(channel, () -> started.add(index));
+        return channel;
     }
 
     private void poll(int times) {

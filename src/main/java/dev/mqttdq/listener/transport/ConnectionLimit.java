@@ -22,6 +22,11 @@ public final class ConnectionLimit {
     private static final int HEAP_PER_CONNECTION = 24 << 10;
 
     private static final int HEAP_PER_TLS_CONNECTION = 48 << 10;
+    /** Several times the buffers of a handshake, so that unauthenticated clients cannot fill the heap. */
+    private static final int HEAP_PER_HANDSHAKE = 128 << 10;
+
+    private static final int MIN_HANDSHAKES = 1_000;
+    private static final int MAX_HANDSHAKES = 10_000;
     private static final int MAX_RESERVED_FOR_USERS = 2_000;
     private static final Duration VISIBLE = Duration.ofMinutes(5);
 
@@ -55,6 +60,11 @@ public final class ConnectionLimit {
     /** The limit for state that needs no socket. Sleeping devices can have far more sessions than connections. */
     public int sessions() {
         return Math.max(configured(), byHeap());
+    }
+
+    /** The limit for TLS handshakes in progress. */
+    public int handshakes() {
+        return (int) Math.max(MIN_HANDSHAKES, Math.min(MAX_HANDSHAKES, resources.heapBytes / HEAP_PER_HANDSHAKE));
     }
 
     /** The memory for incomplete packets. A small heap admits more connections than its share would serve. */

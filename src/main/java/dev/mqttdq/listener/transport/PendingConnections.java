@@ -3,9 +3,11 @@ package dev.mqttdq.listener.transport;
 import dev.mqttdq.login.PasswordAuthenticator;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiPredicate;
 
 /**
@@ -14,9 +16,11 @@ import java.util.function.BiPredicate;
 public final class PendingConnections {
 
     /** Oldest first. */
-    private final Map<Channel, Network> channels = new LinkedHashMap<>();
+    private final Map<Channel, Entry> channels = new LinkedHashMap<>();
 
     private final Map<String, Network> networks = new HashMap<>();
+
+    private record Entry(Channel channel, Network network, long sinceNanos) {}
 
     private static final class Network {
         private final String name;
@@ -32,20 +36,36 @@ public final class PendingConnections {
     }
 
     public void add(Channel channel) {
-        String address =
-                ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
-        Network network = networks.computeIfAbsent(PasswordAuthenticator.network(address), Network::new);
+        Network network = networks.computeIfAbsent(networkOf(channel), Network::new);
         network.connections++;
-        channels.put(channel, network);
+        channels.put(
+                channel,
+                new Entry(channel, network, channel.eventLoop().ticker().nanoTime()));
+    }
+
+    private static String networkOf(Channel channel) {
+        return PasswordAuthenticator.network(
+                ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress());
     }
 
     /** Returns whether it was present. */
     public boolean remove(Channel channel) {
-        Network network = channels.remove(channel);
-        if (network != null && --network.connections == 0) {
-            networks.remove(network.name);
+        Entry entry = channels.remove(channel);
+        if (entry != null && --entry.network.connections == 0) {
+            networks.remove(entry.network.name);
         }
-        return network != null;
+        return entry != null;
+    }
+
+    /** The time since a present connection was added. */
+    public Duration age(Channel channel) {
+        return Duration.ofNanos(
+                channel.eventLoop().ticker().nanoTime() - Objects.requireNonNull(channels.get(channel)).sinceNanos);
+    }
+
+    public int countInNetworkOf(Channel channel) {
+        Network network = networks.get(networkOf(channel));
+        return network == null ? 0 : network.connections;
     }
 
     public Channel oldestOfBusiestNetwork() {
@@ -57,9 +77,9 @@ public final class PendingConnections {
     }
 
     private Channel select(BiPredicate<Network, Network> prefersNewer) {
-        return channels.entrySet().stream()
-                .reduce((older, newer) -> prefersNewer.test(older.getValue(), newer.getValue()) ? newer : older)
+        return channels.values().stream()
+                .reduce((older, newer) -> prefersNewer.test(older.network, newer.network) ? newer : older)
                 .orElseThrow()
-                .getKey();
+                .channel;
     }
 }
