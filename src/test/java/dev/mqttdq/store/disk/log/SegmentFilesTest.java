@@ -72,6 +72,26 @@ class SegmentFilesTest {
     }
 
     @Test
+    void aBurstIsCommittedInBatchesOfLessThanAMegabyte() throws IOException {
+        try (QueueFixture queue = QueueFixture.open(directory)) {
+            List<CompletableFuture<Void>> stored = new ArrayList<>();
+            queue.whileItStandsStill(() -> {
+                for (int i = 0; i < 512; i++) {
+                    stored.add(queue.appendAsync(message(new byte[16 << 10])));
+                }
+            });
+            stored.forEach(QueueFixture::await);
+        }
+
+        try (MVStore store = new MVStore.Builder()
+                .fileName(segments().get(0).toString())
+                .readOnly()
+                .open()) {
+            assertThat(store.getCurrentVersion()).as("commits for 8 MB").isBetween(9L, 16L);
+        }
+    }
+
+    @Test
     void aLocalizedSegmentNeverOverwritesAnother() throws IOException {
         try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
             append(queue, 2_500);
