@@ -7,8 +7,26 @@ spring:
     # The bridges stop after the web server, so a slow request must not use up the supervisor's grace period.
     timeout-per-shutdown-phase: 10s
   autoconfigure:
-    # ErrorReport writes the error responses instead.
-    exclude: org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration
+    exclude:
+      # ErrorReport writes the error responses instead.
+      - org.springframework.boot.webmvc.autoconfigure.error.ErrorMvcAutoConfiguration
+      # These are unused, and would delay the data path.
+      - org.springframework.boot.autoconfigure.aop.AopAutoConfiguration
+      - org.springframework.boot.persistence.autoconfigure.PersistenceExceptionTranslationAutoConfiguration
+      - org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration
+      - org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration
+      - org.springframework.cloud.client.ReactiveCommonsClientAutoConfiguration
+      - org.springframework.cloud.client.discovery.composite.reactive.ReactiveCompositeDiscoveryClientAutoConfiguration
+      - org.springframework.cloud.client.discovery.simple.reactive.SimpleReactiveDiscoveryClientAutoConfiguration
+      - org.springframework.cloud.client.hypermedia.CloudHypermediaAutoConfiguration
+      - org.springframework.cloud.client.loadbalancer.LoadBalancerAutoConfiguration
+      - org.springframework.cloud.client.loadbalancer.LoadBalancerDefaultMappingsProviderAutoConfiguration
+      - org.springframework.cloud.client.loadbalancer.reactive.LoadBalancerBeanPostProcessorAutoConfiguration
+      - org.springframework.cloud.client.loadbalancer.reactive.ReactorLoadBalancerClientAutoConfiguration
+      - org.springframework.cloud.client.serviceregistry.AutoServiceRegistrationAutoConfiguration
+      - org.springframework.cloud.client.serviceregistry.ServiceRegistryAutoConfiguration
+      - org.springframework.cloud.commons.security.ResourceServerTokenRelayAutoConfiguration
+      - org.springframework.cloud.configuration.CompatibilityVerifierAutoConfiguration
   application:
     # Also the name of the Service through which peers discover each other.
     name: mqtt-dq

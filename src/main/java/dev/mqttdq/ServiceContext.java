@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -28,6 +29,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.SpringProperties;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.core.io.Resource;
 
 /**
  * Starts the {@link DataPath} before the web server, security and Actuator are created, because a source broker drops
@@ -36,11 +39,29 @@ import org.springframework.core.env.ConfigurableEnvironment;
  */
 final class ServiceContext extends AnnotationConfigServletWebServerApplicationContext {
 
+    private static final String COMPONENT_SCAN = "classpath*:dev/mqttdq/**/*.class";
+
     private final Deque<Lifecycle> startedEarly = new ArrayDeque<>();
+
+    /**
+     * Gives the component scan only the classes in {@code components.txt}, because reading all others would delay the
+     * data path. Spring's own index would register the beans in hash order.
+     */
+    @Override
+    public Resource[] getResources(String pattern) throws IOException {
+        if (!pattern.equals(COMPONENT_SCAN)) {
+            return super.getResources(pattern);
+        }
+        return new ClassPathResource("components.txt")
+                .getContentAsString(StandardCharsets.UTF_8)
+                .lines()
+                .map(ClassPathResource::new)
+                .toArray(Resource[]::new);
+    }
 
     @Override
     protected void onRefresh() {
-        // A run that only records a class-data archive opens nothing.
+        // A user's own image may record a CDS archive with this property, and that run must open nothing.
         if (SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME) == null) {
             startDataPath();
         }
