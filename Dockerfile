@@ -16,14 +16,13 @@ COPY packaging/image/usr/local/bin/mqtt-dq /usr/local/bin/
 COPY --from=build /build/extracted/dependencies/ ./
 COPY --from=build /build/extracted/snapshot-dependencies/ ./
 COPY --from=build /build/extracted/application/ ./
-# The CDS archive is valid for exactly these jars and this Java. This start opens no port, queue or connection.
-RUN java -Xlog:cds=error -XX:ArchiveClassesAtExit=mqtt-dq.jsa -Dspring.context.exit=onRefresh -jar mqtt-dq.jar \
-    && test -s mqtt-dq.jsa && rm -rf data && chmod 0755 /usr/local/bin/mqtt-dq
+# The CDS archive is valid for exactly these jars and this Java. The training run has its own broker and data.
+RUN java -cp mqtt-dq.jar dev.mqttdq.host.ClassDataArchive && test -s mqtt-dq.jsa && chmod 0755 /usr/local/bin/mqtt-dq
 # Without the two MALLOC settings, glibc keeps the freed buffers of large messages, separately for each thread.
 # Java decodes arguments and variables by the locale.
 ENV MQTT_DQ_DATA_DIR=/data LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=1048576
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 8081
-# The Tier4 thresholds keep the optimizing compiler from competing with the start, as in packaging/mqtt-dq.
-ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:Tier4InvocationThreshold=50000", "-XX:Tier4CompileThreshold=150000", "-XX:Tier4MinInvocationThreshold=6000", "-XX:Tier4BackEdgeThreshold=400000", "-XX:+ExitOnOutOfMemoryError", "-Dimage.data-dir=/data", "-jar", "mqtt-dq.jar"]
+# packaging/mqtt-dq has the same compiler options, and explains them.
+ENTRYPOINT ["java", "-XX:SharedArchiveFile=mqtt-dq.jsa", "-XX:Tier4InvocationThreshold=50000", "-XX:Tier4CompileThreshold=150000", "-XX:Tier4MinInvocationThreshold=6000", "-XX:Tier4BackEdgeThreshold=400000", "-XX:MaxInlineLevel=6", "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000", "-XX:+ExitOnOutOfMemoryError", "-Dimage.data-dir=/data", "-jar", "mqtt-dq.jar"]

@@ -48,7 +48,7 @@ class LauncherTest {
                 case "$*" in
                   -Xinternalversion) echo %s ;;
                   *extract*) for last; do :; done; /bin/mkdir "$last" ;;
-                  *ArchiveClassesAtExit*) %s ;;
+                  *ClassDataArchive) %s ;;
                   *) echo "LC_ALL=$LC_ALL java $*"
                      # As a service does, it outlives the build.
                      [ -z "$AWAIT" ] || timeout 300 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do /bin/sleep 0.05; done' ;;
@@ -141,9 +141,9 @@ class LauncherTest {
     }
 
     @Test
-    void delaysTheOptimizingCompilerLikeTheImage() throws IOException {
+    void tunesTheOptimizingCompilerLikeTheImage() throws IOException {
         List<String> thresholds = Dockerfile.read(Path.of("Dockerfile")).last("ENTRYPOINT").array().stream()
-                .filter(word -> word.startsWith("-XX:Tier4"))
+                .filter(word -> word.startsWith("-XX:Tier4") || word.contains("Inline"))
                 .toList();
 
         assertThat(thresholds).isNotEmpty();

@@ -76,8 +76,11 @@ class PackagesIT {
 
         run(0, "env HOME=\"$PWD\" mqtt-dq build-archive");
         // With -Xshare:on, Java refuses to start if it cannot use the archive.
-        importStartAndVerify("bridges.conf", "env HOME=\"$PWD\" JAVA_OPTIONS=-Xshare:on mqtt-dq --config=bridges.conf");
+        importStartAndVerify(
+                "bridges.conf",
+                "env HOME=\"$PWD\" JAVA_OPTIONS='-Xshare:on -Xlog:class+load:file=loaded' mqtt-dq --config=bridges.conf");
         run(0, "test -s .cache/mqtt-dq-*/app/mqtt-dq.jsa");
+        run(0, "grep -F 'send.Transmission source: shared objects file' loaded");
 
         assertThat(directory.resolve("data")).isNotEmptyDirectory();
     }

@@ -22,11 +22,7 @@ final class Images {
 
     /** Creates a CDS archive as the Dockerfile does, which shortens every pod start. */
     Images() {
-        Shell.run(
-                "cd \"$1\"; java $2 -Xlog:cds=error -XX:ArchiveClassesAtExit=mqtt-dq.jsa"
-                        + " -Dspring.context.exit=onRefresh -jar mqtt-dq.jar",
-                current.toString(),
-                JVM_OPTIONS);
+        Shell.run("cd \"$1\"; java -cp mqtt-dq.jar dev.mqttdq.host.ClassDataArchive", current.toString());
     }
 
     private static Path extract(Path jar, String name) {
