@@ -63,6 +63,7 @@ final class RestartBench implements AutoCloseable {
                 """.formatted(local.address(), remote.address()));
         service = builder.start().awaitReady();
         service.status().awaitOk("up");
+        service.freeze();
     }
 
     public static void main(String[] args) throws Exception {
@@ -75,7 +76,7 @@ final class RestartBench implements AutoCloseable {
             }
             for (int turn = 0; turn < TURNS; turn++) {
                 for (RestartBench subject : subjects) {
-                    subject.restarts.add(subject.measure(subject::restartService));
+                    subject.takeTurn();
                 }
             }
             System.out.println(
@@ -88,7 +89,15 @@ final class RestartBench implements AutoCloseable {
         }
     }
 
+    /** The service is frozen between its turns, because its JIT compiler would slow down the next one's start. */
+    private void takeTurn() throws InterruptedException {
+        service.thaw();
+        restarts.add(measure(this::restartService));
+        service.freeze();
+    }
+
     private void reportOutage() throws InterruptedException {
+        service.thaw();
         local.stop();
         TimeUnit.SECONDS.sleep(OUTAGE.toSeconds());
         local.start();
@@ -97,7 +106,6 @@ final class RestartBench implements AutoCloseable {
     }
 
     private Duration restartService() {
-        // Meanwhile, the compiler of the previous subject comes to rest.
         cloud.awaitDistinct(cloud.log().firstArrivals(TOPIC).size() + RATE);
         service.terminate();
         service = builder.start();
