@@ -320,7 +320,7 @@ class DirectPublishingIT {
         }
     }
 
-    /** With a keep-alive, a client that waits long for its turn receives unrequested PINGRESPs. */
+    /** These clients send no pings, and may wait long for their turn. */
     private static WireClient withoutKeepAlive(int port, String clientId) {
         return WireClient.connected(
                 port,

@@ -45,6 +45,7 @@ import java.util.function.UnaryOperator;
  */
 public final class WireClient implements AutoCloseable {
 
+    private static final int MAX_SKIPPED_PINGS = 10;
     private static final int PATIENCE_MILLIS = 30_000;
 
     private final Socket socket;
@@ -164,10 +165,17 @@ public final class WireClient implements AutoCloseable {
                 Unpooled.wrappedBuffer(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The reason code of the next packet, which must have this type and packet ID. */
+    /**
+     * The reason code of the next packet, which must have this type and packet ID. It skips the unrequested PINGRESPs
+     * that the listener sends during backpressure.
+     */
     public int nextReply(MqttMessageType type, int packetId) {
-        MqttPubReplyMessageVariableHeader reply =
-                (MqttPubReplyMessageVariableHeader) next(type).variableHeader();
+        MqttMessage message = next();
+        for (int i = 0; i < MAX_SKIPPED_PINGS && message.fixedHeader().messageType() == MqttMessageType.PINGRESP; i++) {
+            message = next();
+        }
+        assertThat(message.fixedHeader().messageType()).isEqualTo(type);
+        MqttPubReplyMessageVariableHeader reply = (MqttPubReplyMessageVariableHeader) message.variableHeader();
         assertThat(reply.messageId()).isEqualTo(packetId);
         return Byte.toUnsignedInt(reply.reasonCode());
     }
