@@ -283,7 +283,7 @@ class DirectPublishingIT {
                             () -> {
                                 try (WireClient client = withoutKeepAlive(site.port, "camera" + index)) {
                                     client.publish("devices/" + index, payload, 1, 1);
-                                    return client.nextReply(MqttMessageType.PUBACK, 1);
+                                    return client.nextReplyUnderBackpressure(MqttMessageType.PUBACK, 1);
                                 }
                             },
                             task -> new Thread(task).start()))

@@ -200,7 +200,7 @@ class ListenerIsolationIT {
         site.link.refuse();
         service.thaw();
 
-        assertThat(heavy).allMatch(client -> client.nextReply(PUBACK, 1) == 0);
+        assertThat(heavy).allMatch(client -> client.nextReplyUnderBackpressure(PUBACK, 1) == 0);
         assertThatADeviceIsServed(100);
         assertThat(service.log()).doesNotContain("OutOfMemory");
     }

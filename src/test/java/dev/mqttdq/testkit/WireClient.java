@@ -165,15 +165,21 @@ public final class WireClient implements AutoCloseable {
                 Unpooled.wrappedBuffer(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /**
-     * The reason code of the next packet, which must have this type and packet ID. It skips the unrequested PINGRESPs
-     * that the listener sends during backpressure.
-     */
+    /** The reason code of the next packet, which must have this type and packet ID. */
     public int nextReply(MqttMessageType type, int packetId) {
+        return reasonCode(next(), type, packetId);
+    }
+
+    /** The same, but skips the unrequested PINGRESPs that the listener sends while it does not read. */
+    public int nextReplyUnderBackpressure(MqttMessageType type, int packetId) {
         MqttMessage message = next();
         for (int i = 0; i < MAX_SKIPPED_PINGS && message.fixedHeader().messageType() == MqttMessageType.PINGRESP; i++) {
             message = next();
         }
+        return reasonCode(message, type, packetId);
+    }
+
+    private static int reasonCode(MqttMessage message, MqttMessageType type, int packetId) {
         assertThat(message.fixedHeader().messageType()).isEqualTo(type);
         MqttPubReplyMessageVariableHeader reply = (MqttPubReplyMessageVariableHeader) message.variableHeader();
         assertThat(reply.messageId()).isEqualTo(packetId);
