@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -66,6 +68,23 @@ class ListenerTlsIT {
 
             assertThat(WireClient.text(client.nextPublish())).hasSize(500_000);
             assertThat(WireClient.text(client.nextPublish())).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void newConnectionsDoNotEvictASlowLogin() throws IOException {
+        fixture.bundles.registerBundle("queues", bundle(authority.issue("localhost")));
+        fixture.start();
+        List<WireClient> idle = new ArrayList<>();
+        try (WireClient slow = new WireClient(connect())) {
+            for (int i = 0; i <= Limits.DEFAULT.unauthenticated(); i++) {
+                idle.add(WireClient.open(port));
+            }
+            idle.get(0).awaitClose();
+
+            assertThat(slow.connectCode(connect -> connect.clientId("slow"))).isZero();
+        } finally {
+            idle.forEach(WireClient::close);
         }
     }
 
