@@ -1,5 +1,6 @@
 package dev.mqttdq.bench;
 
+import dev.mqttdq.deployment.Dockerfile;
 import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import tools.jackson.databind.json.JsonMapper;
 
 /** The ways in which users start the packaged jar, or that of the last release, for benchmarks. */
 enum Launch {
@@ -76,12 +76,15 @@ enum Launch {
             app = caches.findFirst().orElseThrow().resolve("app");
         }
         List<String> line = new ArrayList<>(List.of("env"));
-        line.addAll(List.of(find("Dockerfile", "^ENV .*? (MALLOC.*)").split(" ")));
+        Dockerfile dockerfile = Dockerfile.parse(Files.readString(source().resolve("Dockerfile")));
+        dockerfile.last("ENV").words().stream()
+                .filter(word -> word.startsWith("MALLOC"))
+                .forEach(line::add);
         line.add(JAVA);
         line.add("-XX:MaxRAM=" + find("k8s/base/statefulset.yaml", "limits:\\s+memory: (\\d+)Mi") + "m");
         line.addAll(List.of(
                 find("helm/mqtt-dq/values.yaml", "^jvmOptions: \"(.*)\"").split(" ")));
-        Stream.of(JsonMapper.shared().readValue(find("Dockerfile", "^ENTRYPOINT (.*)"), String[].class))
+        dockerfile.last("ENTRYPOINT").array().stream()
                 .skip(1)
                 .filter(word -> !word.startsWith("-Dimage."))
                 .forEach(word -> line.add(word.replace("mqtt-dq.j", app + "/mqtt-dq.j")));

@@ -1,5 +1,6 @@
 package dev.mqttdq.kubernetes;
 
+import dev.mqttdq.deployment.Dockerfile;
 import dev.mqttdq.testkit.Releases;
 import java.nio.file.Path;
 import tools.jackson.databind.JsonNode;
@@ -39,7 +40,7 @@ final class Images {
     }
 
     JsonNode entryPoint() {
-        String dockerfile = Shell.read(Path.of("Dockerfile"));
-        return JsonMapper.shared().readTree(dockerfile.replaceFirst("(?s).*\nENTRYPOINT ([^\n]*).*", "$1"));
+        Dockerfile dockerfile = Dockerfile.parse(Shell.read(Path.of("Dockerfile")));
+        return JsonMapper.shared().valueToTree(dockerfile.last("ENTRYPOINT").array());
     }
 }
