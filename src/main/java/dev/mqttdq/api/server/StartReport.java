@@ -45,6 +45,7 @@ class StartReport {
                 configuration.engine().isShared()
                         ? "Kafka topics " + configuration.engine().deployment() + ".*"
                         : configuration.dataDir().toAbsolutePath());
+        // ClassDataArchive ends its training run after a line with these first words.
         log.info(
                 "Web UI and REST API at {} (user {}), health and metrics on port {}; bridges: {}, message queues: {}",
                 url(),
