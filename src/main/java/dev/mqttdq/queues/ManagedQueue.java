@@ -138,8 +138,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
                 || isOpening()
                 || switch (context.instances().ownerOf(name())) {
                     case THIS -> true;
-                    case ANOTHER -> context.stores().exists(definition.id());
-                    case UNKNOWN -> false;
+                    case ANOTHER, UNKNOWN -> context.stores().exists(definition.id());
                 };
     }
 
@@ -186,8 +185,13 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected boolean isWanted() {
-        return (ownership().isShared() || isHere())
+        return (ownership().isShared() || (isHere() && !awaitsOwners()))
                 && context.registry().options().enable() != Switch.OFF;
+    }
+
+    /** A queue does not start before the owners are known, because they decide where its outcomes go. */
+    private boolean awaitsOwners() {
+        return running() == null && !isOpening() && context.instances().ownerOf(name()) == Instances.Owner.UNKNOWN;
     }
 
     @Override
@@ -317,6 +321,9 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
     private @Nullable String whyNotRunning() {
         if (!isOwned()) {
             return "no instance runs this queue: " + ownership().whyUnowned(directory());
+        }
+        if (!ownership().isShared() && awaitsOwners()) {
+            return "its owner is not known yet; check mqtt-dq.cluster.peers if this lasts";
         }
         return isOpening() ? "loading stored messages" : problem();
     }

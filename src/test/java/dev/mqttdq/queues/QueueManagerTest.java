@@ -17,6 +17,7 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances.Destination;
+import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.disk.DiskEngine;
@@ -70,6 +71,7 @@ class QueueManagerTest {
 
         private final List<Runnable> followers = new ArrayList<>();
         private volatile Set<String> names = Set.of();
+        private volatile Owner ofTheRest = Owner.THIS;
 
         private final List<DeadLetter> received = new CopyOnWriteArrayList<>();
 
@@ -89,7 +91,7 @@ class QueueManagerTest {
 
         @Override
         public Owner ownerOf(String queue) {
-            return names.contains(queue) ? Owner.ANOTHER : Owner.THIS;
+            return names.contains(queue) ? Owner.ANOTHER : ofTheRest;
         }
 
         @Override
@@ -107,7 +109,10 @@ class QueueManagerTest {
     void makeManager() {
         write("max_queue_count = 10");
         configurations = ConfigurationInFile.of(directory.resolve("queues.conf"), directory.resolve("data"));
+        openManager();
+    }
 
+    private void openManager() {
         Engine engine = new DiskEngine(configurations.current(), InstantSource.system());
         QueueContext parts = new QueueContext(
                 QueueRegistry.open(engine.catalog(), configurations.current().queues()),
@@ -146,6 +151,30 @@ class QueueManagerTest {
                         .extracting(view -> view.definition().name())
                         .containsExactly("orders"));
         assertThat(manager.isEnabled()).isTrue();
+    }
+
+    /** A peer without queues of its own would otherwise close its listener. */
+    @Test
+    void reportsAStoredQueueBeforeItsOwnerIsKnown() {
+        manager.start();
+        write("declare { orders { topic_filter = orders } }");
+        configurations.reload().join();
+        await().ignoreExceptions().until(() -> manager.consumers("orders").isEmpty());
+        manager.stop();
+
+        instances.followers.clear();
+        instances.ofTheRest = Owner.UNKNOWN;
+        openManager();
+        manager.start();
+
+        assertThat(manager.queues())
+                .extracting(view -> view.definition().name())
+                .containsExactly("orders");
+        assertThat(manager.queues().get(0).stats().problem()).contains("its owner is not known yet");
+
+        instances.ofTheRest = Owner.THIS;
+        instances.have();
+        await().ignoreExceptions().until(() -> manager.consumers("orders").isEmpty());
     }
 
     @Test
