@@ -194,7 +194,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             throw new StorageException(
                     StorageException.Kind.CLOSED,
                     "the " + kind.label() + " is not running: "
-                            + (one.runsElsewhere() ? ownership.whyUnowned(one.directory()) : one.problem()));
+                            + (one.runsElsewhere() ? ownership.whyUnowned(one.directory()) : one.whyNotRunning()));
         }
         return running;
     }

@@ -89,6 +89,11 @@ public abstract class Managed<S, R extends Running> {
         return problem;
     }
 
+    /** The reason for a status or an error response; null if none is known. */
+    protected @Nullable String whyNotRunning() {
+        return problem;
+    }
+
     /** Whether {@link #retire} is done. */
     protected final boolean isRetired() {
         return retired;
@@ -166,7 +171,7 @@ public abstract class Managed<S, R extends Running> {
     /** Lets messages in flight finish before a handover. */
     protected void quiesce() {}
 
-    final boolean isStarted() {
+    protected final boolean isStarted() {
         return running != null || opening != null;
     }
 

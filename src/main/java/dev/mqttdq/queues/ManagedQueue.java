@@ -134,8 +134,7 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
             // Every instance reports a queue that has no owner.
             return context.instances().ownerOf(name()) != Instances.Owner.ANOTHER;
         }
-        return running() != null
-                || isOpening()
+        return isStarted()
                 || switch (context.instances().ownerOf(name())) {
                     case THIS -> true;
                     case ANOTHER, UNKNOWN -> context.stores().exists(definition.id());
@@ -185,13 +184,13 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
 
     @Override
     protected boolean isWanted() {
-        return (ownership().isShared() || (isHere() && !awaitsOwners()))
+        return (ownership().isShared() || (!awaitsOwners() && isHere()))
                 && context.registry().options().enable() != Switch.OFF;
     }
 
     /** A queue does not start before the owners are known, because they decide where its outcomes go. */
     private boolean awaitsOwners() {
-        return running() == null && !isOpening() && context.instances().ownerOf(name()) == Instances.Owner.UNKNOWN;
+        return !isStarted() && context.instances().ownerOf(name()) == Instances.Owner.UNKNOWN;
     }
 
     @Override
@@ -318,7 +317,8 @@ final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
         return Math.max(0, context.clock().millis() - AgeClock.corrected(context.clock(), arrivalMillis));
     }
 
-    private @Nullable String whyNotRunning() {
+    @Override
+    protected @Nullable String whyNotRunning() {
         if (!isOwned()) {
             return "no instance runs this queue: " + ownership().whyUnowned(directory());
         }

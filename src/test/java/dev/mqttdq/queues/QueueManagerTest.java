@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -171,6 +172,7 @@ class QueueManagerTest {
                 .extracting(view -> view.definition().name())
                 .containsExactly("orders");
         assertThat(manager.queues().get(0).stats().problem()).contains("its owner is not known yet");
+        assertThatThrownBy(() -> manager.contents("orders")).hasMessageContaining("its owner is not known yet");
 
         instances.ofTheRest = Owner.THIS;
         instances.have();
