@@ -198,6 +198,8 @@ final class MessageQueue implements Running, QueueOperations {
             return;
         }
         this.paused = paused;
+        // An open poll would still dispatch the oldest messages, and a limit would drop newer ones in their place.
+        store.holdFrom(paused ? 0 : Long.MAX_VALUE);
         withDispatcher(target -> {
             if (paused) {
                 target.pause(() -> {});

@@ -17,6 +17,11 @@ import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.queues.dispatch.Consumer;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
+import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.registry.QueueRegistry;
@@ -177,6 +182,46 @@ class QueueManagerTest {
         instances.ofTheRest = Owner.THIS;
         instances.have();
         await().ignoreExceptions().until(() -> manager.consumers("orders").isEmpty());
+    }
+
+    @Test
+    void aPausedQueueDropsItsOldestMessageEvenIfItsDispatcherIsBusy() {
+        manager.start();
+        write("declare { jobs { topic_filter = \"#\", is_lastvalue = false, limits.max_message_count = 2 } }");
+        configurations.reload().join();
+        await().ignoreExceptions().until(() -> manager.consumers("jobs").isEmpty());
+        MessageQueue queue = (MessageQueue) manager.contents("jobs");
+        Recorder worker = new Recorder("worker", new CopyOnWriteArrayList<>());
+        Consumer consumer = new Consumer(QueueTopic.parse("$queue/jobs").orElseThrow(), worker);
+        queue.withDispatcher(dispatcher -> dispatcher.attach(consumer));
+        assertThat(manager.consumers("jobs")).hasSize(1);
+
+        CompletableFuture<Void> busy = new CompletableFuture<>();
+        queue.withDispatcher(dispatcher -> busy.join());
+        try {
+            manager.pause("jobs", true);
+            long now = System.currentTimeMillis();
+            for (String topic : List.of("first", "second", "third")) {
+                queue.put(new BridgeMessage(topic, new byte[1], Qos.AT_LEAST_ONCE, false, now, MessageProperties.NONE))
+                        .join();
+            }
+            await().until(() -> manager.queues().get(0).stats().dropped() == 1);
+        } finally {
+            busy.complete(null);
+        }
+        manager.pause("jobs", false);
+
+        await().until(() -> worker.topics().size() == 2);
+        assertThat(worker.topics()).containsExactly("second", "third");
+    }
+
+    private record Recorder(String clientId, List<String> topics) implements Subscriber {
+        @Override
+        public OfferResult offer(Delivery delivery, Runnable onCapacity) {
+            topics.add(delivery.message().topic());
+            delivery.onResponse().accept(0);
+            return OfferResult.SENT;
+        }
     }
 
     @Test
