@@ -120,7 +120,17 @@ class KafkaFormatIT {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"format-3", "691928e9", "741382d0", "c08f05df", "a4d19e65", "afc57e35", "5de791fe", "5d338352"})
+            strings = {
+                "format-3",
+                "691928e9",
+                "741382d0",
+                "c08f05df",
+                "a4d19e65",
+                "afc57e35",
+                "5de791fe",
+                "5d338352",
+                "c13f3419"
+            })
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         Path fixture = Path.of("src/test/upgrade/kafka-" + deployment + ".json.gz");
@@ -165,7 +175,17 @@ class KafkaFormatIT {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"423ecbbd", "691928e9", "741382d0", "c08f05df", "a4d19e65", "afc57e35", "5de791fe", "5d338352"})
+            strings = {
+                "423ecbbd",
+                "691928e9",
+                "741382d0",
+                "c08f05df",
+                "a4d19e65",
+                "afc57e35",
+                "5de791fe",
+                "5d338352",
+                "c13f3419"
+            })
     void instancesOfAReleaseUpgradeOneByOneWithABacklog(String release, @TempDir Path directory) {
         String bridges = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "");
         try (Site site = new Site(KafkaCluster.shared(), "rolling-" + release, directory, 2, bridges);

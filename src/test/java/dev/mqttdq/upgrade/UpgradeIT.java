@@ -83,7 +83,8 @@ class UpgradeIT {
                 "a4d19e65",
                 "afc57e35",
                 "5de791fe",
-                "5d338352"
+                "5d338352",
+                "c13f3419"
             })
     void threeInstancesUpgradeOneByOneUnderTraffic(String release) {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
