@@ -146,8 +146,12 @@ final class Receiver implements Intake {
                     continue;
                 }
             }
-            RetainedReplay origin = replay != null && replay.isCopy(connection, publish) ? replay : null;
-            if (isApplicationMessage(publish)
+            boolean applicationMessage = isApplicationMessage(publish);
+            RetainedReplay origin = null;
+            if (applicationMessage && replay != null && replay.isCopy(connection, publish)) {
+                origin = replay;
+            }
+            if (applicationMessage
                     && !(skipRetained && publish.retain())
                     && filter.accepts(publish, origin != null && origin.includesOwn())) {
                 BridgeMessage message = publish.message(arrivedAt);

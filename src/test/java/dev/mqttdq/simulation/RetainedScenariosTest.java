@@ -3,6 +3,8 @@ package dev.mqttdq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +69,27 @@ class RetainedScenariosTest {
         site.run();
 
         assertThat(site.cloud.values("state/a")).containsExactly("live");
+    }
+
+    /** The bridge polls the broker's retained drop counter every 5 s. One of these restores begins just before that. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 11, 12, 13, 14})
+    void aFiltersFirstRetainedMessageIsNotRepeatedAfterANewerOne(int reconnectSecond) {
+        site.local.identifyAsMosquitto();
+        site.local.retain(0, "$SYS/broker/publish/messages/dropped", "0");
+        site.begin(UP);
+        site.run(Duration.ofSeconds(reconnectSecond));
+        site.local.subscribeRequests.clear();
+        site.uplink.cut();
+        // The first request for copies takes two SUBSCRIBEs, and gets none.
+        site.runUntil(() -> Collections.frequency(site.local.subscribeRequests, "state/#") > 2);
+        site.run(Duration.ofMillis(100));
+
+        site.local.retain(1, "state/a", "old");
+        site.local.publish("state/a", "new");
+        site.run();
+
+        assertThat(site.cloud.values("state/a")).containsExactly("old", "new");
     }
 
     @Test

@@ -146,7 +146,10 @@ public final class RetainedReplay {
         return liveRetainedSeen;
     }
 
-    /** Classifies a message. Call it for each one. */
+    /**
+     * Classifies a message. Call it for each application message, and for no other: the broker's retained {@code $SYS}
+     * messages would pass for a sign that it has something to replay.
+     */
     public boolean isCopy(SubscribingConnection from, InboundPublish publish) {
         if (from != connection || !publish.retain()) {
             return false;
