@@ -52,6 +52,62 @@ class FirstHopScenariosTest {
         assertThat(site.cloud.values("a/1")).hasSize(prompt ? 1 : 0);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "local.profile = emqx"})
+    void subscribesAsSoonAsAProxyStopsResetting(String setting) {
+        site.start(UP + setting);
+        site.loopback.refusesWithReset = true;
+        site.loopback.setState(Link.State.REFUSING);
+        site.local.restart();
+        site.run(Duration.ofSeconds(20));
+
+        site.loopback.setState(Link.State.UP);
+        site.run(Duration.ofMillis(300));
+        site.local.publish("a/1", "x");
+        site.run();
+
+        assertThat(site.cloud.values("a/1")).containsExactly("x");
+    }
+
+    @Test
+    void aLocalBrokerThatKeepsClosingAfterConnectGetsTheBackOff() {
+        AtomicInteger connects = closeAfterEachConnect();
+        site.start(UP);
+        site.run(Duration.ofMinutes(1));
+
+        connects.set(0);
+        site.run(Duration.ofMinutes(1));
+
+        assertThat(connects).hasValueBetween(6, 16);
+    }
+
+    @Test
+    void aRestartOfThatBrokerEndsTheBackOff() {
+        closeAfterEachConnect();
+        site.start(UP);
+        site.run(Duration.ofMinutes(1));
+        site.loopback.setState(Link.State.REFUSING);
+        site.run(Duration.ofSeconds(11));
+
+        site.local.model.policies.remove(site.local.model.policies.size() - 1);
+        site.loopback.setState(Link.State.UP);
+        site.run(Duration.ofMillis(400));
+
+        assertThat(site.bridge("up").localConnected()).isTrue();
+    }
+
+    private AtomicInteger closeAfterEachConnect() {
+        AtomicInteger connects = new AtomicInteger();
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                connects.incrementAndGet();
+                return Verdict.CLOSE;
+            }
+        });
+        return connects;
+    }
+
     @Test
     void aRefusedLoginKeepsItsBackOff() {
         AtomicInteger attempts = new AtomicInteger();

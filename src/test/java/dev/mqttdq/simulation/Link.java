@@ -45,6 +45,9 @@ final class Link {
     /** Lets a script schedule the fate of each new connection. */
     Consumer<Connection> onConnect = connection -> {};
 
+    /** Whether a refusal is the reset of a proxy, which arrives before the client has seen its connect succeed. */
+    boolean refusesWithReset;
+
     /** Limits the bandwidth towards the service. */
     Duration timePerPacket = Duration.ZERO;
 

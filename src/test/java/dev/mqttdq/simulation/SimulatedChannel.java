@@ -87,7 +87,9 @@ final class SimulatedChannel extends AbstractChannel implements Link.Endpoint {
             public void connect(SocketAddress remote, SocketAddress local, ChannelPromise promise) {
                 Link link = linkByPort.apply(((InetSocketAddress) remote).getPort());
                 connection = link.connect(SimulatedChannel.this);
-                if (connection == null) {
+                if (connection == null && link.refusesWithReset) {
+                    promise.tryFailure(new SocketException("Connection reset by peer"));
+                } else if (connection == null) {
                     promise.tryFailure(new ConnectException("Connection refused"));
                 } else {
                     promise.trySuccess();

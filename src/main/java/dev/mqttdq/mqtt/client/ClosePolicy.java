@@ -69,6 +69,9 @@ public final class ClosePolicy {
     /** The local broker's maximum back-off, so that two clients with one ID do not displace each other faster. */
     private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
 
+    /** A local broker that closes on every CONNECT for longer than this is not merely restarting. */
+    private static final Duration MAX_RESTART = Duration.ofMinutes(2);
+
     /** With shorter connections, waiting for tokens would keep a link down most of the time. */
     private static final Duration FLAPPING = Duration.ofSeconds(5);
 
@@ -105,6 +108,9 @@ public final class ClosePolicy {
     private int countedCloses;
     private int earlyCloses;
     private boolean delaysConnect;
+
+    /** Since when every attempt has been closed after its CONNECT; null if the last one was not. */
+    private @Nullable Long closedConnectsSinceNanos;
 
     ClosePolicy(BackOff backOff, Workload workload) {
         this.backOff = backOff;
@@ -154,7 +160,12 @@ public final class ClosePolicy {
         }
         state = classify(reason, accepted, inFlight, verdict, action);
         sinceNanos = now;
-        delay = awaitsLocalBroker(settings, reason, lifetime)
+        if (!reason.isClosedConnect()) {
+            closedConnectsSinceNanos = null;
+        } else if (closedConnectsSinceNanos == null) {
+            closedConnectsSinceNanos = now;
+        }
+        delay = awaitsLocalBroker(settings, reason, lifetime, now)
                 ? backOff.untilLocalBrokerPoll()
                 : delay(reason, settings);
         delaysConnect |= reason.isClosedConnect() && settings.broker().isLocal();
@@ -219,12 +230,15 @@ public final class ClosePolicy {
     }
 
     /** Whether a subscriber's local broker is down, or has just closed a stable connection and may be restarting. */
-    private boolean awaitsLocalBroker(ConnectionSettings settings, RemoteException reason, Duration lifetime) {
+    private boolean awaitsLocalBroker(
+            ConnectionSettings settings, RemoteException reason, Duration lifetime, long now) {
+        boolean mayBeRestarting =
+                closedConnectsSinceNanos != null && now - closedConnectsSinceNanos < MAX_RESTART.toNanos();
         return settings.receiving()
                 && state != State.REPLACING
                 && settings.broker().isLocal()
                 && settings.broker().link().maxReconnectDelay() == null
-                && (reason.isNotListening() || reason.isClosedConnect() || lifetime.compareTo(STABLE_AFTER) > 0);
+                && (reason.isNotListening() || mayBeRestarting || lifetime.compareTo(STABLE_AFTER) > 0);
     }
 
     private Duration delay(RemoteException reason, ConnectionSettings settings) {

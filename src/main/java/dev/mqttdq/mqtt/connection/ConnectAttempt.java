@@ -249,7 +249,7 @@ final class ConnectAttempt {
                     if (addressIndex + 1 < target.addresses().size()) {
                         open(target, addressIndex + 1);
                     } else {
-                        connection.fail(RemoteException.connectFailed(broker, attempt.cause()));
+                        connection.fail(RemoteException.failedBeforeConnect(broker, attempt.cause()));
                     }
                 });
     }

@@ -185,8 +185,8 @@ final class ConnectHandler extends ChannelInboundHandlerAdapter {
             events.failed(lost);
         } else if (before == State.AWAITING_CONNACK && lost.isHangUp()) {
             events.rejected(0, RemoteException.connectFailed(broker, cause));
-        } else if (broker.isLocal() && lost.isHangUp()) {
-            events.failed(RemoteException.connectFailed(broker, cause).asNotListening());
+        } else if (before == State.TRANSPORT_HANDSHAKE) {
+            events.failed(RemoteException.failedBeforeConnect(broker, cause));
         } else {
             events.failed(RemoteException.connectFailed(broker, cause));
         }

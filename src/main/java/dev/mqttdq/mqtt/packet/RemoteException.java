@@ -163,9 +163,16 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.UNTRUSTED_CERTIFICATE;
     }
 
-    /** This close before any CONNECT was sent, which is how a port mapping shows that its broker is down. */
-    public RemoteException asNotListening() {
-        return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.NOT_LISTENING);
+    /**
+     * Like {@link #connectFailed}, for a socket that has sent no CONNECT. A close or reset at that stage is how a port
+     * mapping or proxy shows that the local broker is down, so it counts as a refused connection.
+     */
+    public static RemoteException failedBeforeConnect(BrokerSettings broker, Throwable cause) {
+        RemoteException failure = connectFailed(broker, cause);
+        if (broker.isLocal() && connectionLost(cause).isHangUp()) {
+            return new RemoteException(failure.reason, 0, String.valueOf(failure.getMessage()), Kind.NOT_LISTENING);
+        }
+        return failure;
     }
 
     /** This close in place of a CONNACK. The broker may have received the CONNECT. */
