@@ -199,12 +199,17 @@ final class MessageQueue implements Running, QueueOperations {
         }
         this.paused = paused;
         // An open poll would still dispatch the oldest messages, and a limit would drop newer ones in their place.
-        store.holdFrom(paused ? 0 : Long.MAX_VALUE);
+        if (paused) {
+            store.holdFrom(0);
+        }
         withDispatcher(target -> {
             if (paused) {
+                // A resume that was still queued may have released the store since.
+                store.holdFrom(0);
                 target.pause(() -> {});
             } else {
                 target.resume();
+                store.holdFrom(Long.MAX_VALUE);
             }
         });
     }
