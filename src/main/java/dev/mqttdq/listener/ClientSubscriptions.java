@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueSubscription.Filter;
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.QueueSubscription.Selection;
 import dev.mqttdq.listener.consume.Rejection;
 import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.listener.consume.Resolution.Resolved;
@@ -251,21 +252,21 @@ final class ClientSubscriptions {
     /** Restricts a group's consumer to the plain filters, unless one of them covers the group. */
     private void configure(QueueSubscription consumer, Options options) {
         TopicFilter whole = consumer.topic().filter();
+        Options covering = null;
         List<Filter> filters = new ArrayList<>();
         if (whole != null && (consumer.resolved().plain() || client.isInstance())) {
             FilterLevels group = new FilterLevels(whole.value());
             for (Map.Entry<String, Subscribed> entry : subscriptions.entrySet()) {
                 FilterLevels filter = new FilterLevels(entry.getKey());
-                if (filter.covers(group)) {
-                    consumer.change(entry.getValue().options, List.of());
-                    return;
-                }
-                if (filter.overlaps(group)) {
+                if (covering == null && filter.covers(group)) {
+                    covering = entry.getValue().options;
+                } else if (filter.overlaps(group)) {
                     filters.add(new Filter(new TopicFilter(entry.getKey()), entry.getValue().options));
                 }
             }
         }
-        consumer.change(options, List.copyOf(filters));
+        boolean restricted = covering == null && !filters.isEmpty();
+        consumer.change(new Selection(Objects.requireNonNullElse(covering, options), List.copyOf(filters), restricted));
     }
 
     private List<String> queuesMeantBy(String asked) {

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,11 +49,7 @@ final class QueueSubscription implements Subscriber {
 
     private final DeliveryWindow window;
     private final Resolution.Resolved resolved;
-    private volatile Options options;
-
-    /** Empty if it accepts all that its topic selects. */
-    private volatile List<Filter> filters = List.of();
-
+    private volatile Selection selection;
     private volatile boolean ended;
     private volatile Set<QueueTopic.Scope> allowed;
     private QueueSubscriptions.@Nullable Attachment attachment;
@@ -62,46 +59,75 @@ final class QueueSubscription implements Subscriber {
         this.allowed = allowed;
         this.window = window;
         this.resolved = resolved;
-        this.options = options;
+        selection = new Selection(options, List.of(), false);
     }
 
     /**
      * What the client may change by subscribing again.
      *
-     * @param identifier the Subscription Identifier; 0: none
+     * @param identifiers the Subscription Identifiers: at most one, except for a message that matches several filters
      * @param retainAsPublished whether the retain flag is delivered as it was published
      * @param noLocal whether the client's own messages are left to other consumers
      */
-    record Options(int identifier, boolean retainAsPublished, boolean noLocal) {}
+    record Options(List<Integer> identifiers, boolean retainAsPublished, boolean noLocal) {
 
-    /** A plain filter that matches a part of the group. */
+        /** @param identifier 0 if there is none */
+        Options(int identifier, boolean retainAsPublished, boolean noLocal) {
+            this(identifier == 0 ? List.of() : List.of(identifier), retainAsPublished, noLocal);
+        }
+
+        /** One delivery carries the identifiers of all matching subscriptions (3.3.4). */
+        private Options withIdentifiersOf(Options other) {
+            List<Integer> all = Stream.concat(identifiers.stream(), other.identifiers.stream())
+                    .distinct()
+                    .toList();
+            return new Options(all, retainAsPublished, noLocal);
+        }
+    }
+
+    /** A plain filter that matches topics of the group. */
     record Filter(TopicFilter topics, Options options) {}
 
-    /** Applies to subsequent messages. */
-    void change(Options changedOptions, List<Filter> changedFilters) {
-        options = changedOptions;
-        if (!changedFilters.equals(filters)) {
-            filters = changedFilters;
-            if (attachment != null) {
-                attachment.filtersChanged();
+    /**
+     * The messages that the client accepts, and their options.
+     *
+     * @param restricted whether it accepts only what the filters match. Otherwise they only add their identifiers.
+     */
+    record Selection(Options options, List<Filter> filters, boolean restricted) {
+
+        /** Null if the client does not accept this topic. */
+        private @Nullable Options optionsFor(String topic) {
+            Options found = restricted ? null : options;
+            for (Filter filter : filters) {
+                if (filter.topics.matches(topic)) {
+                    found = found == null ? filter.options : found.withIdentifiersOf(filter.options);
+                }
             }
+            return found;
+        }
+    }
+
+    /** Applies to subsequent messages. */
+    void change(Selection changed) {
+        List<String> before = filters();
+        selection = changed;
+        if (attachment != null && !filters().equals(before)) {
+            attachment.filtersChanged();
         }
     }
 
     @Override
     public List<String> filters() {
-        return filters.stream().map(filter -> filter.topics.value()).toList();
+        Selection current = selection;
+        if (!current.restricted) {
+            return List.of();
+        }
+        return current.filters.stream().map(filter -> filter.topics.value()).toList();
     }
 
-    /** Null if no filter matches. */
-    private @Nullable Options optionsFor(String topic) {
-        List<Filter> current = filters;
-        for (Filter filter : current) {
-            if (filter.topics.matches(topic)) {
-                return filter.options;
-            }
-        }
-        return current.isEmpty() ? options : null;
+    private RelayOptions relayOptions() {
+        List<Integer> identifiers = selection.options.identifiers;
+        return RelayOptions.of(identifiers.isEmpty() ? 0 : identifiers.get(0));
     }
 
     Resolution.Resolved resolved() {
@@ -125,7 +151,7 @@ final class QueueSubscription implements Subscriber {
     @Override
     public Set<QueueTopic.Scope> scopes() {
         if (window.client().isInstance()) {
-            return RelayOptions.of(options.identifier()).scopes();
+            return relayOptions().scopes();
         }
         return allowed;
     }
@@ -169,7 +195,7 @@ final class QueueSubscription implements Subscriber {
         if (ended) {
             return OfferResult.NO_ROOM;
         }
-        Options matching = optionsFor(delivery.message().topic());
+        Options matching = selection.optionsFor(delivery.message().topic());
         if (matching == null) {
             return OfferResult.NOT_SUBSCRIBED;
         }
@@ -186,9 +212,9 @@ final class QueueSubscription implements Subscriber {
     @Override
     public boolean noLocal() {
         if (window.client().isInstance()) {
-            return RelayOptions.of(options.identifier()).noLocal();
+            return relayOptions().noLocal();
         }
-        return options.noLocal();
+        return selection.options.noLocal();
     }
 
     /** A peer has appended it to the properties of a relayed message. */
@@ -250,16 +276,16 @@ final class QueueSubscription implements Subscriber {
 
     /** An upper bound for its MQTT 5 packet size, within a few bytes. */
     static long size(OutboundPublish publish, Options options) {
-        return publish.packetSize() + (options.identifier() == 0 ? 0 : IDENTIFIER_BYTES);
+        return publish.packetSize() + (long) options.identifiers().size() * IDENTIFIER_BYTES;
     }
 
     /** @param duplicate whether the session has had this message with this packet ID (3.3.1.1) */
     static MqttMessage packet(OutboundPublish publish, int packetId, Options options, boolean duplicate) {
         MqttPublishMessage packet = Packets.delivery(publish, packetId, duplicate);
-        if (options.identifier() != 0) {
+        for (int identifier : options.identifiers()) {
             packet.variableHeader()
                     .properties()
-                    .add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER, options.identifier()));
+                    .add(new IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER, identifier));
         }
         return packet;
     }
