@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A closed connection is no proof that a command is at fault. */
+/** A closed connection is no proof that a command is at fault, but every command ends. */
 class DeviceCloseScenariosTest extends DeviceQueueScenario {
 
     @Test
@@ -30,25 +31,38 @@ class DeviceCloseScenariosTest extends DeviceQueueScenario {
         assertThat(stats().findings()).isEmpty();
     }
 
-    @Test
-    void aBrokenLinkCostsOneCommandAndTwoDeliveriesAMinute() {
+    @ParameterizedTest
+    @CsvSource({"40, 1", "240, 1", "1200, 5"})
+    void aBrokenLinkCostsOneCommandInFiveMinutesAndTwoDeliveriesAMinute(int seconds, int lost) {
         start(DEVICES);
         ModelFirmware pump = device(0);
-        publish(3, 1);
+        List<String> commands = publish(7, 1);
         pump.losesLinkOn = any -> true;
         pump.wake();
-        site.run(ofMinutes(20));
-        assertThat(deadLetters()).isOne();
-        assertThat(stats().delivered()).isLessThanOrEqualTo(10 + 2 * 20);
-        assertThat(findings()).contains("d/0", "expires or is cancelled");
+        site.run(ofSeconds(seconds));
+        assertThat(deadLetters()).isEqualTo(lost);
+        assertThat(stats().delivered()).isLessThanOrEqualTo(10 + lost + seconds / 30);
+        assertThat(findings()).contains("d/0", "is dead-lettered");
 
         pump.losesLinkOn = any -> false;
         site.run(ofSeconds(32));
-        assertThat(pump.received).containsExactly("1", "2");
+        assertThat(pump.received).isEqualTo(commands.subList(lost, commands.size()));
     }
 
     @Test
-    void afterAnAcknowledgementCrashesCountAgain() {
+    void eachCommandThatRestartsItsDeviceEndsAfterTenRuns() {
+        start(DEVICES);
+        ModelFirmware pump = device(0);
+        pump.restartsOn = List.of("0", "1")::contains;
+        publish(3, 1);
+        pump.wake();
+        site.run(ofMinutes(7));
+        assertThat(String.join("", pump.received)).isEqualTo("0".repeat(10) + "1".repeat(10) + "2");
+        assertThat(deadLetters()).isEqualTo(2);
+    }
+
+    @Test
+    void afterAnAcknowledgementCrashesAreRetriedAtOnceAgain() {
         start(DEVICES);
         ModelFirmware pump = device(0);
         pump.restartsOn = List.of("0", "2")::contains;

@@ -1,12 +1,16 @@
 package dev.mqttdq.simulation;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.handler.codec.mqtt.MqttVersion;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A device gets the commands that its ordinary filters match, and no others. */
@@ -35,6 +39,22 @@ class DeviceFilterScenariosTest extends DeviceQueueScenario {
         assertThat(pump.received).containsExactly("a", "b", "c");
         assertThat(stats().subscribers()).isOne();
         assertThat(stats().findings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            d/0/cmd/+ d/0/cmd/a       | [[1, 2], [1]]
+            d/0/cmd/a d/0/cmd/#       | [[1, 2], [2]]
+            d/0/# d/0/cmd/# d/0/cmd/b | [[1, 2], [1, 2, 3]]
+            """)
+    void aCommandCarriesTheIdentifiersOfAllFiltersThatMatch(String filters, String identifiers) {
+        start(DEVICES);
+        ModelFirmware pump = pump(filters.split(" "));
+        pump.version = MqttVersion.MQTT_5;
+        pump.wake();
+        site.run(ofSeconds(1));
+        send("a", "b");
+        assertThat(pump.identifiers).hasToString(identifiers);
     }
 
     @Test
@@ -72,15 +92,50 @@ class DeviceFilterScenariosTest extends DeviceQueueScenario {
         assertThat(pump.connects).isOne();
     }
 
+    /** The half-open connection ends at its keep-alive, or at the next wake. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 60})
+    void aSleepingDeviceIsFreeAtItsEleventhWake(int asleepSeconds) {
+        start(DEVICES);
+        send("a", "b");
+        ModelFirmware pump = pump("d/0/cmd/b");
+        pump.randomClientId = true;
+        IntStream.range(0, 10).forEach(any -> pump.cycle(1, asleepSeconds));
+        assertThat(pump.received).isEmpty();
+
+        pump.cycle(1, 0);
+        assertThat(pump.received).containsExactly("b");
+        assertThat(deadLetters()).isOne();
+    }
+
     @Test
-    void shortConnectionsProveNothingButAreReported() {
+    void aDisconnectCountsHoweverShortTheConnectionWas() {
+        start(DEVICES);
+        send("a", "b");
+        ModelFirmware pump = pump("d/0/cmd/b");
+        for (int wake = 0; wake < 11; wake++) {
+            pump.wake();
+            site.run(ofMillis(500));
+            pump.disconnect();
+            site.run(ofSeconds(10));
+        }
+        assertThat(pump.received).containsExactly("b");
+        assertThat(deadLetters()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConnectionThatEndsBeforeFurtherSubscriptionsIsOnlyReported(boolean closedByUs) {
         start(DEVICES);
         send("a");
         ModelFirmware pump = pump("d/0/cmd/b");
-        for (int wake = 0; wake < 10; wake++) {
-            pump.cycle(1, 30);
-            assertThat(stats().problem()).contains("matches no filter");
+        if (closedByUs) {
+            pump.onConnect = () -> pump.publish("$denied", 1, 100);
         }
+        for (int wake = 0; wake < 20; wake++) {
+            pump.cycle(closedByUs ? 2 : 1, 0);
+        }
+        assertThat(stats().problem()).contains("matches no filter");
         assertThat(deadLetters()).isZero();
     }
 

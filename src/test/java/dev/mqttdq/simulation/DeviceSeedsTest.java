@@ -53,7 +53,11 @@ class DeviceSeedsTest extends DeviceQueueScenario {
         more = pick("", RESULTS, RESULTS);
         start(settings);
         String bad = Integer.toString(random.nextInt(COMMANDS));
-        IntStream.rangeClosed(0, random.nextInt(4)).forEach(number -> devices.add(firmware(number, bad)));
+        int fleet = 1 + random.nextInt(4);
+        int firstReboot = random.nextInt(COMMANDS - fleet);
+        // Two in a row for one device, so that no acknowledgement separates them.
+        Set<String> reboots = Set.of(Integer.toString(firstReboot), Integer.toString(firstReboot + fleet));
+        IntStream.range(0, fleet).forEach(number -> devices.add(firmware(number, bad, reboots)));
 
         List<String> commands =
                 IntStream.range(0, COMMANDS).mapToObj(Integer::toString).toList();
@@ -65,9 +69,9 @@ class DeviceSeedsTest extends DeviceQueueScenario {
         devices.forEach(ModelFirmware::sleep);
         devices.forEach(device -> device.leavesOn = any -> false);
         devices.forEach(ModelFirmware::wake);
-        site.run(ofMinutes(4));
+        site.run(ofMinutes(15));
 
-        assertThat(stats().messages()).as("the backlog").isZero();
+        assertThat(stats().messages()).as("the commands that have not ended").isZero();
         skipped += stats().skippedOutcomes();
         Set<String> withoutOutcome = new TreeSet<>(commands);
         List<String> acknowledged =
@@ -86,14 +90,16 @@ class DeviceSeedsTest extends DeviceQueueScenario {
                 .as("only a full disk skips outcomes")
                 .isTrue();
         if (limit.equals("is_lastvalue = false")) {
-            assertThat(commands).filteredOn(command -> !command.equals(bad)).isSubsetOf(acknowledged);
+            assertThat(commands)
+                    .filteredOn(command -> !command.equals(bad) && !reboots.contains(command))
+                    .isSubsetOf(acknowledged);
             devices.forEach(
                     device -> assertThat(device.acknowledged.stream().distinct().map(Integer::valueOf))
                             .isSorted());
         }
     }
 
-    private ModelFirmware firmware(int number, String bad) {
+    private ModelFirmware firmware(int number, String bad, Set<String> reboots) {
         ModelFirmware device =
                 new ModelFirmware(site, "pump-" + number, pick("", "$queue/q/") + "d/" + number + "/cmd/#");
         if (random.nextInt(3) == 0) {
@@ -105,9 +111,10 @@ class DeviceSeedsTest extends DeviceQueueScenario {
         device.randomClientId = random.nextBoolean();
         device.cleanSession = random.nextBoolean();
         device.keepAliveSeconds = 15 * random.nextInt(2);
+        device.restartsOn = reboots::contains;
         switch (random.nextInt(3)) {
             case 0 -> device.ignores = bad::equals;
-            case 1 -> device.restartsOn = bad::equals;
+            case 1 -> device.restartsOn = device.restartsOn.or(bad::equals);
             default -> {
                 device.version = MqttVersion.MQTT_5;
                 device.rejects = bad::equals;

@@ -32,6 +32,9 @@ final class ModelFirmware {
     /** The reason codes of each SUBACK and DISCONNECT. */
     final List<Integer> codes = new ArrayList<>();
 
+    /** The Subscription Identifiers of each command. With MQTT 5, the SUBSCRIBE packets are numbered from 1. */
+    final List<List<Integer>> identifiers = new ArrayList<>();
+
     List<String> topics;
     MqttVersion version = MqttVersion.MQTT_3_1_1;
     final MqttProperties connectProperties = new MqttProperties();
@@ -87,6 +90,11 @@ final class ModelFirmware {
         }
     }
 
+    void disconnect() {
+        connection.send(MqttMessage.DISCONNECT);
+        sleeps++;
+    }
+
     void cycle(int awakeSeconds, int asleepSeconds) {
         wake();
         site.run(Duration.ofSeconds(awakeSeconds));
@@ -104,8 +112,12 @@ final class ModelFirmware {
     }
 
     void subscribe(String topic) {
+        MqttProperties properties = new MqttProperties();
+        properties.add(
+                new MqttProperties.IntegerProperty(MqttProperties.SUBSCRIPTION_IDENTIFIER, ++connection.requests));
         connection.send(MqttMessageBuilders.subscribe()
-                .messageId(++connection.requests)
+                .messageId(connection.requests)
+                .properties(properties)
                 .addSubscription(MqttQoS.AT_MOST_ONCE, topic)
                 .build());
     }
@@ -178,8 +190,7 @@ final class ModelFirmware {
                 return;
             }
             if (leavesOn.test(command)) {
-                send(MqttMessage.DISCONNECT);
-                sleeps++;
+                disconnect();
                 return;
             }
             if (losesLinkOn.test(command)) {
@@ -187,6 +198,11 @@ final class ModelFirmware {
                 return;
             }
             received.add(command);
+            identifiers.add(
+                    publish.variableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER).stream()
+                            .map(property -> (Integer) property.value())
+                            .sorted()
+                            .toList());
             int packetId = publish.variableHeader().packetId();
             if (restartsOn.test(command)) {
                 sleep();

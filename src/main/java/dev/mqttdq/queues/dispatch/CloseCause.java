@@ -2,8 +2,10 @@ package dev.mqttdq.queues.dispatch;
 
 /** Why a device's connection ended, which decides whether that counts against its command. */
 public enum CloseCause {
-    /** A normal DISCONNECT, or a close of ours that has nothing to do with the command. */
+    /** A close of ours that has nothing to do with the command. */
     NORMAL(0),
+    /** The device has sent a normal DISCONNECT, and so has no further SUBSCRIBE on its way. */
+    DISCONNECT(0x04),
     /** The link has failed or the device has crashed; both look the same. */
     LOST(0x80),
     /** The device did not respond within {@code ack_timeout}. */
@@ -20,9 +22,14 @@ public enum CloseCause {
         return reasonCode;
     }
 
+    /** Whether it counts against a command in flight. */
+    boolean isFailure() {
+        return this == LOST || this == TIMEOUT;
+    }
+
     public static CloseCause ofDisconnect(int reasonCode, boolean fromRelay) {
         if (reasonCode < LOST.reasonCode) {
-            return NORMAL;
+            return fromRelay && reasonCode == NORMAL.reasonCode ? NORMAL : DISCONNECT;
         }
         return fromRelay && reasonCode == TIMEOUT.reasonCode ? TIMEOUT : LOST;
     }

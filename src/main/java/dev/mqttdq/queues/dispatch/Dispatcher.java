@@ -156,6 +156,8 @@ public final class Dispatcher {
         for (Consumer previous : others) {
             previous.displace();
             consumers.update(previous);
+            // The new connection is offered the command before the previous one is detached.
+            redelivery.stopAwaitingFilter(previous, CloseCause.LOST);
             groupProblems.displaced(group, previous, device);
             watch.watch(device);
         }
@@ -189,6 +191,9 @@ public final class Dispatcher {
         counters.inflight.addAndGet(-messages.size());
         boolean subscribed = consumers.remove(consumer);
         countConsumers();
+        if (!paused) {
+            redelivery.stopAwaitingFilter(consumer, cause);
+        }
         if (subscribed && !settings.servesDevices()) {
             redelivery.disconnected(consumer, messages, messages.size() == 1 && !hadOverdue);
         } else if (subscribed && !hadOverdue) {

@@ -32,7 +32,7 @@ final class GroupProblems {
     private static final int MAX_NAMED_GROUPS = 5;
     private static final int MAX_COUNTED_GROUPS = 10_000;
 
-    /** An outage can affect a whole fleet, and a forgotten group could lose a second command. */
+    /** An outage can affect a whole fleet, and a forgotten group would lose its next command within seconds. */
     private static final int MAX_PROTECTED_GROUPS = 100_000;
 
     private static final Duration BACKLOG_CHECK = Duration.ofSeconds(10);

@@ -117,13 +117,11 @@ final class Redelivery {
     }
 
     /**
-     * A lost connection does not prove that the command is at fault. It can therefore dead-letter only one, until the
-     * device acknowledges something again.
+     * A lost connection counts, or a command that restarts its device would never end. It does not prove that the
+     * command is at fault, so after one such dead letter the attempts are slow until the device acknowledges again.
      */
     void deviceDisconnected(Consumer device, DeliveryState message, CloseCause close) {
-        boolean spared = close == CloseCause.LOST && groupProblems.hasLostCommand(message.group);
-        boolean counts = close != CloseCause.NORMAL && !spared;
-        if (counts) {
+        if (close.isFailure()) {
             message.failures++;
             message.failedByClose |= close == CloseCause.LOST;
         }
@@ -134,12 +132,12 @@ final class Redelivery {
         if (finishIfDone(message, cause)) {
             return;
         }
-        if (counts) {
+        if (close.isFailure()) {
             groupProblems.failed(settings, message, QueueFinding.Kind.GROUP_FAILING, cause);
         } else {
             groupProblems.unacknowledged(settings, message, cause);
         }
-        if (spared) {
+        if (close == CloseCause.LOST && groupProblems.hasLostCommand(message.group)) {
             message.throttled = true;
             message.retryAtNanos = loop.nanoTime() + MAX_BACK_OFF;
             hold(message);
@@ -165,15 +163,31 @@ final class Redelivery {
             deadLetter(message, cause);
             return false;
         }
-        if (earlier != null && !earlier.device().equals(device)) {
-            // Its connections may all be shorter than the grace period.
-            groupProblems.unmatched(settings, message, earlier.cause());
-        }
         message.unmatched = new DeliveryState.Unmatched(device, since, cause);
         message.retryAtNanos = now + Math.min(left, now - since < SUBSCRIBE_GRACE ? SUBSCRIBE_GRACE : MAX_BACK_OFF);
         message.exclude(device, consumers.receiving());
         remember(message);
         return true;
+    }
+
+    /**
+     * Counts a failure of the command that waits for a filter of this connection, unless further SUBSCRIBE packets may
+     * have been on their way. A sleeping device never stays for {@code ack_timeout}.
+     */
+    void stopAwaitingFilter(Consumer device, CloseCause close) {
+        DeliveryState message = held.of(device.group());
+        DeliveryState.Unmatched unmatched = message == null ? null : message.unmatched;
+        if (message == null || unmatched == null || !unmatched.device().equals(device)) {
+            return;
+        }
+        held.remove(message);
+        if (close == CloseCause.DISCONNECT || loop.nanoTime() - unmatched.sinceNanos() >= SUBSCRIBE_GRACE) {
+            message.failures++;
+        }
+        if (!finishIfDone(message, unmatched.cause())) {
+            groupProblems.unmatched(settings, message, unmatched.cause());
+            requeue(message);
+        }
     }
 
     void filtersChanged(Consumer device) {
