@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
+import dev.mqttdq.listener.publish.BrokerRetry;
 import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
@@ -46,6 +47,7 @@ record ListenerContext(
         PublisherGate publishers,
         Routing routing,
         SharedBatches batches,
+        BrokerRetry brokerRetry,
         PublishBudget budget,
         TaskLoop loop,
         InstantSource clock,
@@ -95,6 +97,7 @@ record ListenerContext(
                 publishers,
                 routing,
                 new SharedBatches(loop),
+                new BrokerRetry(loop),
                 budget,
                 loop,
                 InstantSource.system(),

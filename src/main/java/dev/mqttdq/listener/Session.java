@@ -70,6 +70,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         publishes = new PublishQueue(
                 context.routing(),
                 context.batches(),
+                context.brokerRetry(),
                 context.loop(),
                 this,
                 Destination.ofUsername(name.username()),
@@ -356,6 +357,11 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     @Override
     public void waitsForBroker(String topic) {
         context.clients().waitsForBroker(name.toString(), topic);
+    }
+
+    @Override
+    public void expired(String topic) {
+        context.clients().expired(name.toString(), topic);
     }
 
     @Override

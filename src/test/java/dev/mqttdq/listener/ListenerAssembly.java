@@ -23,6 +23,7 @@ import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 /** The listener without its port and thread, for the simulation. */
 public final class ListenerAssembly {
 
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final ListenerContext context;
 
     public ListenerAssembly(
@@ -38,7 +39,7 @@ public final class ListenerAssembly {
         Access access = new Access(configuration.get().queues().listener(), new Secret("peers"));
         QueueListener.Environment environment = new QueueListener.Environment(
                 new DefaultSslBundleRegistry(),
-                new SimpleMeterRegistry(),
+                meters,
                 loop::nanoTime,
                 routing,
                 () -> PacketIds.nextRange(catalog, network.random()),
@@ -71,6 +72,10 @@ public final class ListenerAssembly {
 
     public CompletableFuture<?> closePublishers() {
         return context.publishers().closeForShutdown();
+    }
+
+    public double count(String counter) {
+        return meters.get(counter).counter().count();
     }
 
     public String clientProblems() {

@@ -3,8 +3,8 @@ package dev.mqttdq.listener.publish;
 import dev.mqttdq.loop.TaskLoop;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -16,7 +16,6 @@ import java.util.function.Predicate;
  */
 final class BrokerBacklog {
 
-    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
     /** Sorted, because those that were in flight return after later ones have been added. */
@@ -24,15 +23,12 @@ final class BrokerBacklog {
             new TreeSet<>(Comparator.comparingLong(entry -> entry.sequence));
 
     private final TaskLoop loop;
-    private final Runnable retry;
     private final Consumer<String> report;
     private long reportAtNanos;
-    private boolean retryScheduled;
 
     /** @param report gets the topic of a waiting message, repeatedly while the outage lasts */
-    BrokerBacklog(TaskLoop loop, Runnable retry, Consumer<String> report) {
+    BrokerBacklog(TaskLoop loop, Consumer<String> report) {
         this.loop = loop;
-        this.retry = retry;
         this.report = report;
         reportAtNanos = loop.nanoTime();
     }
@@ -47,18 +43,13 @@ final class BrokerBacklog {
             reportAtNanos = loop.nanoTime() + REPORT_INTERVAL.toNanos();
             report.accept(entry.publish.topic());
         }
-        if (!retryScheduled) {
-            retryScheduled = true;
-            loop.schedule(RETRY_INTERVAL, () -> {
-                retryScheduled = false;
-                retry.run();
-            });
-        }
     }
 
-    void moveToFrontOf(Deque<QueuedPublish> queue) {
-        messages.descendingSet().forEach(queue::addFirst);
+    /** Removes all messages, and returns them, the oldest first. */
+    List<QueuedPublish> takeAll() {
+        List<QueuedPublish> all = List.copyOf(messages);
         messages.clear();
+        return all;
     }
 
     /** Tests the oldest first, and each after the removal of the earlier ones. Returns whether any was removed. */

@@ -43,6 +43,7 @@ public final class ClientReports {
     private final ClientProblems problems;
     private final LongSupplier nanoTime;
     private final Counter skipped;
+    private final Counter expired;
     private final Counter unintended;
     private final RecentRefusals recent = new RecentRefusals();
     private final Map<Origin, RepeatedWarning> refusalWarnings = new HashMap<>();
@@ -54,6 +55,9 @@ public final class ClientReports {
         this.nanoTime = nanoTime;
         skipped = Counter.builder("mqtt_dq_listener_skipped_publishes")
                 .description("Published messages that were acknowledged and not stored, because a setting skips them")
+                .register(meters);
+        expired = Counter.builder("mqtt_dq_listener_expired_publishes")
+                .description("Published messages and wills that expired while they waited for the local broker")
                 .register(meters);
         unintended = Counter.builder("mqtt_dq_listener_unintended_refusals")
                 .description("Refused messages and wills that no deny rule asked for")
@@ -70,6 +74,14 @@ public final class ClientReports {
 
     public void skipped() {
         skipped.increment();
+    }
+
+    public void expired(String client, String topic) {
+        expired.increment();
+        warn(
+                "expired",
+                "dropped a message for " + Printable.of(topic) + " from " + Printable.of(client)
+                        + ": its Message Expiry Interval passed while it waited for the local broker. Check that broker");
     }
 
     public RecentRefusals recentRefusals() {

@@ -79,13 +79,15 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         final InboundPublish received;
         final BatchResult result;
         final int index;
+        final long queuedAtNanos;
         boolean suspect;
         int closesAlone;
 
-        ForwardedMessage(InboundPublish received, BatchResult result, int index) {
+        ForwardedMessage(InboundPublish received, BatchResult result, int index, long queuedAtNanos) {
             this.received = received;
             this.result = result;
             this.index = index;
+            this.queuedAtNanos = queuedAtNanos;
         }
 
         void complete(boolean accepted) {
@@ -158,7 +160,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         BatchResult result = new BatchResult(publishes.size());
         loop.execute(() -> {
             for (int i = 0; i < publishes.size(); i++) {
-                ForwardedMessage entry = new ForwardedMessage(publishes.get(i), result, i);
+                ForwardedMessage entry = new ForwardedMessage(publishes.get(i), result, i, loop.nanoTime());
                 entry.suspect = !toPeer && PoisonMessages.hasDisallowedCharacters(entry.received);
                 if (unreachable) {
                     entry.complete(false);
@@ -179,11 +181,13 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         boolean sentQos0 = false;
         while (!waiting.isEmpty() && hasRoomFor(waiting.element())) {
             ForwardedMessage next = waiting.remove();
-            InboundPublish message = next.received;
-            if (poison.contains(message)) {
+            long waitedNanos = loop.nanoTime() - next.queuedAtNanos;
+            // A peer's bridge or queue counts its own expired messages. For the broker, the PublishQueue does.
+            if (poison.contains(next.received) || (!toPeer && MessageExpiry.hasPassed(next.received, waitedNanos))) {
                 next.complete(false);
                 continue;
             }
+            InboundPublish message = MessageExpiry.deduct(next.received, waitedNanos);
             inFlight.add(next);
             sentQos0 |= message.qos() == Qos.AT_MOST_ONCE;
             open.publish(

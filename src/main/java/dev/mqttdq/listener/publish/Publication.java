@@ -5,7 +5,10 @@ public final class Publication {
 
     public enum Outcome {
         PENDING,
-        /** Every matching bridge and queue has it on disk or skips it by its settings, or the local broker has it. */
+        /**
+         * Every matching bridge and queue has it on disk or skips it by its settings, or the local broker has it. A
+         * message that expires while it waits for that broker is accepted too.
+         */
         ACCEPTED,
         /** The ACL rules do not allow it. */
         DENIED,

@@ -54,12 +54,16 @@ public final class PublishQueue {
         /** A message is acknowledged and not stored, as a setting demands. */
         void skipped();
 
+        /** A message is acknowledged and dropped, because it has expired while it waited for the local broker. */
+        void expired(String topic);
+
         /** A message waits for the local broker, which is unreachable. */
         void waitsForBroker(String topic);
     }
 
     private final Routing routing;
     private final SharedBatches shared;
+    private final BrokerRetry brokerRetry;
     private final TaskLoop loop;
     private final Owner owner;
     private final @Nullable Destination fixed;
@@ -97,12 +101,14 @@ public final class PublishQueue {
     public PublishQueue(
             Routing routing,
             SharedBatches shared,
+            BrokerRetry brokerRetry,
             TaskLoop loop,
             Owner owner,
             @Nullable Destination fixed,
             Duration maxWait) {
         this.routing = routing;
         this.shared = shared;
+        this.brokerRetry = brokerRetry;
         this.loop = loop;
         this.owner = owner;
         this.fixed = fixed;
@@ -138,7 +144,7 @@ public final class PublishQueue {
      *     again
      */
     public Publication add(InboundPublish publish, Reservation memory, boolean allowed, boolean closesIfRefused) {
-        QueuedPublish entry = new QueuedPublish(publish, memory, nextSequence++, closesIfRefused);
+        QueuedPublish entry = new QueuedPublish(publish, memory, nextSequence++, loop.nanoTime(), closesIfRefused);
         unstored++;
         if (isBehindRefusal(entry)) {
             fail(entry);
@@ -167,9 +173,7 @@ public final class PublishQueue {
 
     public void flush() {
         do {
-            if (!waiting.isEmpty() && hasStableTargets()) {
-                dispatch();
-            }
+            dispatchUpTo(Long.MAX_VALUE);
         } while (refuseBlockingBacklog());
         owner.progressed();
     }
@@ -181,25 +185,22 @@ public final class PublishQueue {
 
     private void awaitBroker(QueuedPublish entry) {
         if (backlog == null) {
-            backlog = new BrokerBacklog(
-                    loop,
-                    () -> {
-                        requeueBacklog();
-                        flush();
-                    },
-                    owner::waitsForBroker);
+            backlog = new BrokerBacklog(loop, owner::waitsForBroker);
         }
         backlog.add(entry);
+        brokerRetry.include(this);
     }
 
-    /** The messages are routed again, because a bridge may take them by now. */
-    private void requeueBacklog() {
-        if (backlog != null && !backlog.isEmpty()) {
-            backlog.moveToFrontOf(waiting);
-            if (barrier != null && waiting.contains(barrier)) {
-                barrier = null;
-            }
+    /** Returns the requeued messages, the oldest first. They are routed again, as a bridge may take them by now. */
+    List<QueuedPublish> requeueBacklog() {
+        List<QueuedPublish> requeued = backlog == null ? List.of() : backlog.takeAll();
+        for (int i = requeued.size() - 1; i >= 0; i--) {
+            waiting.addFirst(requeued.get(i));
         }
+        if (barrier != null && requeued.contains(barrier)) {
+            barrier = null;
+        }
+        return requeued;
     }
 
     /** An outage of the broker must not stop bridges and queues. Returns whether a message was refused for that. */
@@ -241,10 +242,14 @@ public final class PublishQueue {
         return true;
     }
 
-    private void dispatch() {
+    /** Dispatches the waiting messages up to and including this one, as far as they can go. */
+    void dispatchUpTo(long lastSequence) {
+        if (waiting.isEmpty() || !hasStableTargets()) {
+            return;
+        }
         Map<Destination, List<QueuedPublish>> batches = new LinkedHashMap<>(2);
         Destination unavailable = null;
-        while (!waiting.isEmpty()) {
+        while (!waiting.isEmpty() && waiting.element().sequence <= lastSequence) {
             QueuedPublish next = waiting.element();
             if (isBehindRefusal(next)) {
                 fail(waiting.remove());
@@ -262,7 +267,11 @@ public final class PublishQueue {
             waiting.remove();
             next.destinationsLeft = destinations.size();
             boolean forwarded = destinations.contains(Destination.LOCAL_BROKER);
-            if (forwarded && ((backlog != null && !backlog.isEmpty()) || isBrokerUnreachable())) {
+            if (forwarded && hasExpired(next)) {
+                expire(next);
+                continue;
+            }
+            if (forwarded && (brokerRetry.isPending() || isBrokerUnreachable())) {
                 awaitBroker(next);
             } else {
                 destinations.forEach(one ->
@@ -283,8 +292,13 @@ public final class PublishQueue {
         }
     }
 
+    /** The refusal of a message from an earlier connection closes nothing. */
+    private boolean closesIfRefused(QueuedPublish entry) {
+        return entry.closesIfRefused && entry.sequence >= firstOfConnection;
+    }
+
     private boolean isBarrier(QueuedPublish entry, List<Destination> destinations) {
-        if (!entry.closesIfRefused) {
+        if (!closesIfRefused(entry)) {
             return false;
         }
         for (Destination destination : destinations) {
@@ -352,7 +366,10 @@ public final class PublishQueue {
 
     private void store(Destination destination, List<QueuedPublish> batch) {
         List<InboundPublish> publishes = new ArrayList<>(batch.size());
-        batch.forEach(entry -> publishes.add(owner.prepare(entry.publish, destination)));
+        long now = loop.nanoTime();
+        for (QueuedPublish entry : batch) {
+            publishes.add(owner.prepare(MessageExpiry.deduct(entry.publish, now - entry.arrivedAtNanos), destination));
+        }
         batchesInFlight++;
         shared.store(
                 Objects.requireNonNull(inUse.get(destination)),
@@ -394,11 +411,23 @@ public final class PublishQueue {
             fail(entry);
         } else if (entry.accepted) {
             complete(entry, Outcome.ACCEPTED);
+        } else if (last.equals(Destination.LOCAL_BROKER) && hasExpired(entry)) {
+            expire(entry);
         } else if (Objects.requireNonNull(inUse.get(last)).isUnreachable()) {
             awaitBroker(entry);
         } else {
             refuse(entry, PublishRefusal.rejectedBy(last));
         }
+    }
+
+    private boolean hasExpired(QueuedPublish entry) {
+        return MessageExpiry.hasPassed(entry.publish, loop.nanoTime() - entry.arrivedAtNanos);
+    }
+
+    /** A broker also acknowledges a message that expires, and a refusal could make the client send it again. */
+    private void expire(QueuedPublish entry) {
+        complete(entry, Outcome.ACCEPTED);
+        owner.expired(entry.publish.topic());
     }
 
     private void fail(QueuedPublish entry) {
@@ -409,7 +438,7 @@ public final class PublishQueue {
     }
 
     private void refuse(QueuedPublish entry, PublishRefusal refusal) {
-        boolean closes = entry.closesIfRefused && entry.sequence >= firstOfConnection;
+        boolean closes = closesIfRefused(entry);
         if (closes) {
             refusedSequence = Math.min(refusedSequence, entry.sequence);
         }

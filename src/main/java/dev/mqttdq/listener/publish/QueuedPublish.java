@@ -10,15 +10,18 @@ final class QueuedPublish {
     final Reservation memory;
     final Publication publication = new Publication();
     final long sequence;
+    final long arrivedAtNanos;
     final boolean closesIfRefused;
     int destinationsLeft;
     boolean accepted;
     boolean failed;
 
-    QueuedPublish(InboundPublish publish, Reservation memory, long sequence, boolean closesIfRefused) {
+    QueuedPublish(
+            InboundPublish publish, Reservation memory, long sequence, long arrivedAtNanos, boolean closesIfRefused) {
         this.publish = publish;
         this.memory = memory;
         this.sequence = sequence;
+        this.arrivedAtNanos = arrivedAtNanos;
         this.closesIfRefused = closesIfRefused;
     }
 

@@ -56,15 +56,10 @@ public record InboundPublish(
         if (value != null) {
             all.add(new UserProperty(key, value));
         }
-        return new InboundPublish(
-                packetId,
-                topic,
-                payload,
-                qos,
-                retain,
-                duplicate,
-                properties.withUserProperties(all),
-                subscriptions,
-                skipped);
+        return withProperties(properties.withUserProperties(all));
+    }
+
+    public InboundPublish withProperties(MessageProperties others) {
+        return new InboundPublish(packetId, topic, payload, qos, retain, duplicate, others, subscriptions, skipped);
     }
 }

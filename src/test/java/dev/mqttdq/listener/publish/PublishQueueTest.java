@@ -29,8 +29,8 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
     private final List<String> reported = new ArrayList<>();
     private final FakeRouting routing = new FakeRouting();
     private final PublishBudget budget = new PublishBudget(1 << 20, 16_384);
-    private final PublishQueue queue =
-            new PublishQueue(routing, new SharedBatches(this), this, this, null, Duration.ofSeconds(30));
+    private final PublishQueue queue = new PublishQueue(
+            routing, new SharedBatches(this), new BrokerRetry(this), this, this, null, Duration.ofSeconds(30));
 
     @Test
     void aMessageIsAcceptedOnlyAfterItsLastDestination() {
@@ -229,6 +229,9 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
     public void waitsForBroker(String topic) {
         reported.add(topic);
     }
+
+    @Override
+    public void expired(String topic) {}
 
     @Override
     public void skipped() {}

@@ -75,7 +75,8 @@ class SharedBatchesTest {
     }
 
     private void read(List<String> topics) {
-        PublishQueue queue = new PublishQueue(routing, shared, loop, new Client(), null, Duration.ofSeconds(30));
+        PublishQueue queue = new PublishQueue(
+                routing, shared, new BrokerRetry(loop), loop, new Client(), null, Duration.ofSeconds(30));
         for (String topic : topics) {
             InboundPublish publish = new InboundPublish(
                     1, topic, new byte[0], Qos.AT_LEAST_ONCE, false, false, MessageProperties.NONE, List.of(), null);
@@ -104,6 +105,9 @@ class SharedBatchesTest {
 
         @Override
         public void waitsForBroker(String topic) {}
+
+        @Override
+        public void expired(String topic) {}
 
         @Override
         public void skipped() {}
