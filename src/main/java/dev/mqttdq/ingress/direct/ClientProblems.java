@@ -79,12 +79,16 @@ public final class ClientProblems {
                 .orElse(null);
     }
 
-    /** Whether a recent refusal may keep messages from a bridge: any but that of a subscription to a queue. */
+    /**
+     * Whether recent refusals may keep messages from a bridge: that of any message, or those of several clients'
+     * subscriptions that mean no queue. Some firmware stops publishing if it cannot subscribe.
+     */
     synchronized boolean mayStopPublishers(long nowNanos) {
-        return visible(nowNanos)
-                .filter(problem -> problem.warning.degraded())
-                .anyMatch(problem ->
-                        problem.flows.isEmpty() || problem.warning.kind().equals(PUBLISH_REFUSED));
+        List<Problem> refusals =
+                visible(nowNanos).filter(problem -> problem.warning.degraded()).toList();
+        // Each client has at most one problem of a kind without flows.
+        return refusals.stream().anyMatch(problem -> problem.warning.kind().equals(PUBLISH_REFUSED))
+                || refusals.stream().filter(problem -> problem.flows.isEmpty()).count() > 1;
     }
 
     private Stream<Problem> visible(long nowNanos) {

@@ -3,6 +3,8 @@ package dev.mqttdq.listener.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ingress.direct.ClientProblems;
+import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.response.ListenerView.LastRefusal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
@@ -28,6 +30,21 @@ class ClientRefusalsTest {
         assertThat(output.getOut()).contains("typo/1 from pump/7");
         assertThat(output.getOut().lines().filter(line -> line.contains("flood/1")))
                 .hasSizeLessThan(10);
+    }
+
+    @Test
+    void refusedSubscriptionsDegradeTheInstanceOnlyFromTheSecondClient() {
+        ListenerSources sources = new ListenerSources();
+        sources.attach("readings", new FakeRouting.Store());
+        ClientReports reports = new ClientReports(sources.problems(), new SimpleMeterRegistry(), () -> 0);
+
+        reports.refusedSubscription("pump/7", "broadcast", List.of(), "no queue", "advice");
+        reports.refusedSubscription("pump/7", "time", List.of(), "no queue", "advice");
+        assertThat(sources.problems().recent(0)).hasSize(1);
+        assertThat(sources.bridgesMayMissMessages(0)).isFalse();
+
+        reports.refusedSubscription("fan/2", "broadcast", List.of(), "no queue", "advice");
+        assertThat(sources.bridgesMayMissMessages(0)).isTrue();
     }
 
     @Test
