@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.PasswordFile;
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.validation.CredentialFiles;
@@ -61,9 +62,15 @@ public record AccessChanges(
 
     /** Warns of the users who leave {@code listener.users}, but are in the password file. */
     static Optional<Notice> remainingLogins(Configuration before, Configuration after) {
+        return remainingLogins(before, after, List.of());
+    }
+
+    /** @param requested the users whom a patch removes, whether {@code listener.users} has them or not */
+    static Optional<Notice> remainingLogins(Configuration before, Configuration after, List<String> requested) {
         Listener former = before.queues().listener();
         Listener next = after.queues().listener();
-        List<String> removed = former.users().keySet().stream()
+        List<String> removed = Stream.concat(former.users().keySet().stream(), requested.stream())
+                .distinct()
                 .filter(user -> !next.users().containsKey(user))
                 .toList();
         List<String> inFile = removed.isEmpty() ? List.of() : CredentialFiles.inPasswordFile(after, removed);
@@ -72,8 +79,24 @@ public record AccessChanges(
         }
         return Optional.of(new Notice(
                 Level.WARN,
-                "listener.users loses a name, but " + PasswordFile.listed(inFile) + " can still log in through "
-                        + PasswordFile.KEY + "; to revoke the login, remove it there too"));
+                "a removal applies to listener.users, but " + PasswordFile.listed(inFile) + " can still log in through "
+                        + PasswordFile.KEY + "; to revoke the login, remove it from that file"));
+    }
+
+    /** The names that a JSON Merge Patch sets to null in {@code listener.users}. */
+    static List<String> usersRemovedBy(Map<?, ?> patch) {
+        return usersRemovedBy("", patch).toList();
+    }
+
+    private static Stream<String> usersRemovedBy(String path, Map<?, ?> section) {
+        boolean isUsers = path.equals("listener.users") || path.equals("queues.listener.users");
+        return section.entrySet().stream().flatMap(member -> {
+            String name = String.valueOf(member.getKey());
+            if (member.getValue() instanceof Map<?, ?> below) {
+                return usersRemovedBy(SettingsTree.dotted(path, name), below);
+            }
+            return isUsers && member.getValue() == null ? Stream.of(name) : Stream.empty();
+        });
     }
 
     /** Warns that a change through the API revokes nothing at the other instances of a cluster. */

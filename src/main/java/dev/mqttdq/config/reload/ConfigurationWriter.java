@@ -90,8 +90,11 @@ public final class ConfigurationWriter {
         PATCH
     }
 
-    /** @param complete whether the text needs nothing from the active configuration */
-    private record Candidate(String text, boolean complete) {}
+    /**
+     * @param complete whether the text needs nothing from the active configuration
+     * @param removedUsers the users whom a patch asks to remove
+     */
+    private record Candidate(String text, boolean complete, List<String> removedUsers) {}
 
     /** The configuration or its file changed since the caller read it. Nothing was written. */
     public static final class ConflictException extends RuntimeException {
@@ -149,7 +152,7 @@ public final class ConfigurationWriter {
             check(expected);
             Candidate candidate = candidate(text, mode);
             protectPendingEdit(candidate, expected);
-            return change(candidate.text());
+            return change(candidate);
         });
     }
 
@@ -217,7 +220,7 @@ public final class ConfigurationWriter {
                 throw new NotWritableException(obstacle);
             });
             Candidate candidate = candidate(text, mode);
-            Change change = change(candidate.text());
+            Change change = change(candidate);
             // Checked again, because direct edits of the file are not serialized with this one.
             check(expected);
             protectPendingEdit(candidate, expected);
@@ -309,14 +312,16 @@ public final class ConfigurationWriter {
         values.checkPasswords(given, wanted, expected, loader::resolve);
         boolean complete = !wasShown && wanted.equals(given);
         if (isVerbatim && complete) {
-            return new Candidate(text, true);
+            return new Candidate(text, true, List.of());
         }
         // JSON has no comments of its own, so it is applied to the file's text.
         String original = isVerbatim && !text.stripLeading().startsWith("{") ? text : fileText();
         Optional<String> minimal =
                 wasShown ? edited(original, values.withoutUntouched(given, wanted), expected) : Optional.empty();
         return new Candidate(
-                minimal.or(() -> edited(original, wanted, expected)).orElseGet(() -> rendered(wanted)), complete);
+                minimal.or(() -> edited(original, wanted, expected)).orElseGet(() -> rendered(wanted)),
+                complete,
+                List.of());
     }
 
     private Candidate patched(Map<String, Object> patch) {
@@ -329,7 +334,10 @@ public final class ConfigurationWriter {
         }
         Configuration expected = loader.load(wanted);
         values.checkPasswords(patched.given(), wanted, expected, loader::resolve);
-        return new Candidate(edited(fileText(), wanted, expected).orElseGet(() -> rendered(wanted)), false);
+        return new Candidate(
+                edited(fileText(), wanted, expected).orElseGet(() -> rendered(wanted)),
+                false,
+                AccessChanges.usersRemovedBy(patch));
     }
 
     private String rendered(Map<String, Object> settings) {
@@ -373,8 +381,8 @@ public final class ConfigurationWriter {
         return loader.load(ConfigFileFormats.parse(name(), candidate));
     }
 
-    private Change change(String candidate) {
-        Configuration next = load(candidate);
+    private Change change(Candidate candidate) {
+        Configuration next = load(candidate.text());
         ConfigurationDiff diff = ConfigurationDiff.between(service.current(), next);
         Map<String, String> renamed = new TreeMap<>();
         for (String name : diff.bridges(Kind.ADDED)) {
@@ -384,7 +392,8 @@ public final class ConfigurationWriter {
             }
         }
         List<Notice> notices = new ArrayList<>(next.notices());
-        AccessChanges.remainingLogins(service.current(), next).ifPresent(notices::add);
+        AccessChanges.remainingLogins(service.current(), next, candidate.removedUsers())
+                .ifPresent(notices::add);
         AccessChanges.remainingAtPeers(service.current(), next).ifPresent(notices::add);
         if (overwritesEdit()) {
             notices.add(new Notice(
@@ -393,7 +402,8 @@ public final class ConfigurationWriter {
                             + " that is not in effect, with any changes to users and passwords"));
         }
         List<String> removed = TreeChanges.removed(
-                settingsOf(service.versions().activeFile()), settingsOf(ConfigFileFormats.parse(name(), candidate)));
+                settingsOf(service.versions().activeFile()),
+                settingsOf(ConfigFileFormats.parse(name(), candidate.text())));
         AccessChanges access = AccessChanges.between(
                 service.current().queues().listener(), next.queues().listener());
         return service.withResources(

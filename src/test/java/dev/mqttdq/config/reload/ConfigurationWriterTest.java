@@ -105,6 +105,24 @@ class ConfigurationWriterTest {
                 .doesNotContain("other instances");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "listener.users { pump = null, unknown = null }",
+                "{\"queues\": {\"listener\": {\"users\": {\"pump\": null}}}}"
+            })
+    void saysThatAPatchCannotRemoveAUserOfThePasswordFile(String patch) throws IOException {
+        String hash = ":$2y$05$" + "a".repeat(53) + "\n";
+        Path passwords = Files.writeString(directory.resolve("passwords"), "pump" + hash + "fan" + hash);
+        Fixture fixture = start("c.conf", "listener.password_file = \"%s\"\n".formatted(passwords));
+
+        assertThat(List.of(
+                        fixture.writer.preview(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH),
+                        fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH)))
+                .allSatisfy(change -> assertThat(change.notices().toString())
+                        .contains("but pump can still log in through listener.password_file"));
+    }
+
     @Test
     void saysThatARevocationReachesOnlyThisInstance() {
         sources.property("mqtt-dq.cluster.enabled", "true")
