@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Warns if a queue's {@code group_levels} does not fit its filter, the ACL rules, or the bridges that feed it. */
+/** Warns if a queue's groups do not fit its filter, the ACL rules, or the bridges that feed it. */
 final class GroupMistakes {
 
     private GroupMistakes() {}
@@ -34,6 +34,45 @@ final class GroupMistakes {
                     "group_levels ends before the + of topic_filter, so all messages form one group; set group_levels = "
                             + (literal + 1));
         }
+    }
+
+    /** Warns if a device's own messages can enter its queue. The warning starts with a key of the queue. */
+    static void warnOfOwnMessages(
+            MessageQueueSettings queue, List<MessageQueuesSettings.Rule> rules, Findings findings) {
+        if (!queue.servesDevices()) {
+            return;
+        }
+        FilterLevels stored = new FilterLevels(queue.topicFilter().value());
+        for (int index = 0; index < rules.size(); index++) {
+            MessageQueuesSettings.Rule rule = rules.get(index);
+            if (!rule.publish() || rule.selectsNobody()) {
+                continue;
+            }
+            if (!rule.allow()
+                    && appliesToAll(rule)
+                    && PublishAccess.topics(rule).anyMatch(denied -> denied.covers(stored))) {
+                return;
+            }
+            if (rule.allow()
+                    && rule.topics().stream().anyMatch(topic -> isForDevices(rule, topic) && overlaps(topic, queue))) {
+                findings.warn("topic_filter matches topics that listener.rules[" + index
+                        + "] lets a device publish to, so its own messages can enter its queue and hold up its commands;"
+                        + " declare a queue for each command filter, or narrow that rule");
+                return;
+            }
+        }
+    }
+
+    private static boolean appliesToAll(MessageQueuesSettings.Rule rule) {
+        return rule.username() == null && (rule.clientId() == null || ClientPlaceholders.occurIn(rule.clientId()));
+    }
+
+    /** A rule for one client is taken to be for a sending application, unless its topic names that client. */
+    private static boolean isForDevices(MessageQueuesSettings.Rule rule, String topic) {
+        return appliesToAll(rule)
+                || ClientPlaceholders.occurIn(topic)
+                || levelsOf(topic).stream()
+                        .anyMatch(level -> level.equals(rule.username()) || level.equals(rule.clientId()));
     }
 
     static void warn(Configuration configuration, Findings findings) {

@@ -78,6 +78,7 @@ public final class LikelyMistakes {
         warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
         IneffectiveSettings.warn(queue, findings);
         GroupMistakes.warnOfLevels(queue, findings);
+        GroupMistakes.warnOfOwnMessages(queue, configured.listener().rules(), findings);
         if (queue.servesDevices() && queue.ackTimeout().isZero()) {
             findings.warn("ack_timeout is 0, so a device that ignores a command gets no later one; omit it for 60 s");
         }

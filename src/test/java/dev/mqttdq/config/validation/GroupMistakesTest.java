@@ -65,6 +65,26 @@ class GroupMistakesTest {
                 .isEqualTo(reorders);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            d/+/#   | allow = true, topics = ["d/${username}/relay/0"]                                 | true
+            d/+/c/# | allow = true, topics = ["d/${clientid}/#"]                                       | true
+            d/+/c/# | allow = true, topics = ["#"]                                                     | true
+            d/+/c/# | allow = true, username = pump, topics = ["d/pump/#"]                             | true
+            d/+/c/# | allow = true, topics = ["d/${username}/data/#"]                                  | false
+            d/+/c/# | allow = true, username = backend, topics = ["d/+/c/#"]                           | false
+            d/+/c/# | allow = true, clientid = backend, topics = ["#"]                                 | false
+            d/+/c/# | allow = false, topics = ["d/+/c/#"] }, { publish = true, allow = true, topics = ["#"] | false
+            """)
+    void warnsIfADeviceMayPublishToItsOwnQueue(String filter, String rule, boolean warned) {
+        String warnings = warnings("""
+                queues.declare.q { topic_filter = "%s", consumers = devices }
+                listener.rules = [{ publish = true, %s }]
+                """.formatted(filter, rule));
+
+        assertThat(warnings.contains("declare a queue for each command filter")).isEqualTo(warned);
+    }
+
     @Test
     void devicesHaveTheirOwnDefaultsAlsoInAPatch() {
         MessageQueuesSettings queues = ConfigurationSources.hocon("queues.declare.q.topic_filter = \"a/b/+/#\"")
