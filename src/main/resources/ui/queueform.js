@@ -9,32 +9,32 @@ const STRATEGIES = ['random', 'round_robin', 'least_inflight'];
 
 /** What can be set; `once` only while the queue is made, `lastvalue` only where it is a last-value queue. */
 const FIELDS = [
-  {key: 'name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
-  {key: 'topic_filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
-  {key: 'source', hint: 'local (the broker), listener (needs no broker), the name of a remote, or (none) for an outcome queue; leave empty for the default'},
-  {key: 'consumers', kind: 'choice', choices: ['', 'workers', 'devices'],
+  {key: 'name', label: 'Name', once: true, required: true, hint: 'Letters, digits, dot, _ and -'},
+  {key: 'topic_filter', label: 'Topic filter', once: true, required: true, hint: 'Topics to store, such as devices/+/command'},
+  {key: 'source', label: 'Source', hint: 'local (the broker), listener (needs no broker), the name of a remote, or (none) for an outcome queue; leave empty for the default'},
+  {key: 'consumers', label: 'Consumers', kind: 'choice', choices: ['', 'workers', 'devices'],
     hint: 'Workers share the messages; with devices, each device reads its own group'},
-  {key: 'is_lastvalue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},
-  {key: 'key_expression', lastvalue: true, hint: "For example, message.topic or json_value(message.payload, 'id')"},
-  {key: 'priority_expression', hint: 'An expression that yields 0 to 9, such as json_value(message.payload, \'priority\'); higher first'},
-  {key: 'group_levels', hint: 'Leading topic levels that form a group, such as 2 for devices/pump-3; each group is delivered in order'},
-  {key: 'data_retention_period', hint: 'For example, 7d or 1h30m; a plain number means milliseconds'},
-  {key: 'dispatch_strategy', kind: 'choice', choices: STRATEGIES, hint: 'How the next consumer is chosen'},
-  {key: 'topic_form', kind: 'choice', choices: ['original', 'queue'],
+  {key: 'is_lastvalue', label: 'Last-value queue', once: true, kind: 'switch', hint: 'A new message replaces the unconsumed one with the same key'},
+  {key: 'key_expression', label: 'Key', lastvalue: true, hint: "For example, message.topic or json_value(message.payload, 'id')"},
+  {key: 'priority_expression', label: 'Priority', hint: 'An expression that yields 0 to 9, such as json_value(message.payload, \'priority\'); higher first'},
+  {key: 'group_levels', label: 'Group levels', hint: 'Leading topic levels that form a group, such as 2 for devices/pump-3; each group is delivered in order'},
+  {key: 'data_retention_period', label: 'Retention', hint: 'For example, 7d or 1h30m; a plain number means milliseconds'},
+  {key: 'dispatch_strategy', label: 'Dispatch strategy', kind: 'choice', choices: STRATEGIES, hint: 'How the next consumer is chosen'},
+  {key: 'topic_form', label: 'Delivered topic', kind: 'choice', choices: ['original', 'queue'],
     hint: 'Use queue for client libraries that select a callback by topic'},
-  {key: 'limits.max_message_count', hint: 'A number, or infinity'},
-  {key: 'limits.max_message_bytes', hint: 'For example, 100MB or infinity'},
-  {key: 'limits.max_group_message_count', hint: 'A number, or infinity; at the limit, the oldest messages of that group are dropped'},
-  {key: 'when_full', kind: 'choice', choices: ['drop_oldest', 'wait'], hint: 'At a limit; wait makes publishers wait, and needs the source listener'},
-  {key: 'consumer_max_inflight', hint: 'Maximum unacknowledged messages per consumer'},
-  {key: 'redispatch_interval', hint: 'Delay before a rejected message is retried; doubles up to 30 s'},
-  {key: 'ack_timeout', hint: 'Time until an unacknowledged message is redelivered; 0 disables the timeout'},
-  {key: 'unsubscribe_grace', hint: 'Time for a consumer that has unsubscribed to finish its messages, such as 30s'},
-  {key: 'max_deliveries', hint: 'Failed attempts before a message becomes a dead letter; -1: never'},
-  {key: 'outcome_queue', hint: 'Queue that records whether each message was acknowledged or dropped; leave empty for no records'},
-  {key: 'dead_letter_queue', hint: 'Queue that receives dead letters; leave empty to keep them with this queue'},
-  {key: 'dead_letter_limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention'},
-  {key: 'dead_letter_bytes', hint: 'Maximum total size of dead letters, such as 64MB'},
+  {key: 'limits.max_message_count', label: 'Message limit', hint: 'A number, or infinity'},
+  {key: 'limits.max_message_bytes', label: 'Size limit', hint: 'For example, 100MB or infinity'},
+  {key: 'limits.max_group_message_count', label: 'Limit per group', hint: 'A number, or infinity; at the limit, the oldest messages of that group are dropped'},
+  {key: 'when_full', label: 'When full', kind: 'choice', choices: ['drop_oldest', 'wait'], hint: 'At a limit; wait makes publishers wait, and needs the source listener'},
+  {key: 'consumer_max_inflight', label: 'In-flight limit', hint: 'Maximum unacknowledged messages per consumer'},
+  {key: 'redispatch_interval', label: 'Retry delay', hint: 'Delay before a rejected message is retried; doubles up to 30 s'},
+  {key: 'ack_timeout', label: 'Acknowledgement timeout', hint: 'Time until an unacknowledged message is redelivered; 0 disables the timeout'},
+  {key: 'unsubscribe_grace', label: 'Grace period', hint: 'Time for a consumer that has unsubscribed to finish its messages, such as 30s'},
+  {key: 'max_deliveries', label: 'Maximum attempts', hint: 'Failed attempts before a message becomes a dead letter; -1: never'},
+  {key: 'outcome_queue', label: 'Outcome queue', hint: 'Queue that records whether each message was acknowledged or dropped; leave empty for no records'},
+  {key: 'dead_letter_queue', label: 'Dead-letter queue', hint: 'Queue that receives dead letters; leave empty to keep them with this queue'},
+  {key: 'dead_letter_limits', label: 'Dead-letter at limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention'},
+  {key: 'dead_letter_bytes', label: 'Dead-letter size limit', hint: 'Maximum total size of dead letters, such as 64MB'},
 ];
 
 /** Makes a queue, or changes what may be changed of one. */
@@ -101,12 +101,12 @@ function changed(values, key, value) {
   return next;
 }
 
-function Input({field: {key, kind, choices, required, hint}, value, onChange}) {
+function Input({field: {key, label, kind, choices, required, hint}, value, onChange}) {
   const id = `queue-${key}`;
   const common = {id, 'aria-describedby': `${id}-hint`};
   return html`
     <div class="field">
-      <label for=${id}>${key}</label>
+      <div class="labels"><label for=${id}><strong>${label}</strong></label> <label for=${id}>${key}</label></div>
       ${kind === 'switch' ? html`
           <span class="switch"><input ...${common} type="checkbox" checked=${value}
                                       onChange=${event => onChange(event.target.checked)} /></span>`
