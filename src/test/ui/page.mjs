@@ -80,9 +80,20 @@ const states = {
     assert.equal(await page.locator('.troubles li').count(), 4);
     await page.getByRole('button', {name: /^disconnected/}).click();
     for (const one of await page.locator('a.row').all()) {
-      assert.match(await one.innerText(), /All connector slots are disconnected/);
+      assert.match(await one.innerText(), /All connections are down/);
     }
     await seeBridge('plant-south');
+    const nextAttempt = new Date(await page.evaluate(() => Date.now()) + 50_000).toISOString();
+    await page.route('**/bridges', async route => {
+      const json = await (await route.fetch({headers: {...route.request().headers(), 'if-none-match': ''}})).json();
+      await route.fulfill({json: {...json, bridges: json.bridges.map(bridge => ({...bridge, next_attempt_at: nextAttempt}))}});
+    });
+    await page.getByText(/Next attempt at \d\d:\d\d:\d\d/).waitFor();
+    await picture('next-attempt');
+    await page.unrouteAll({behavior: 'wait'});
+    const retried = page.waitForResponse('**/bridges/plant-south/retry');
+    await button('Retry now').click();
+    assert.equal((await retried).status(), 204);
     assert.deepEqual(troubles, []);
     await page.route('**/bridges', route => route.abort());
     await page.getByText('The service is not responding.').waitFor();

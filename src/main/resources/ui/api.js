@@ -58,6 +58,7 @@ export const history = {
 };
 export const pause = bridge => call('POST', `bridges/${at(bridge)}/pause`);
 export const resume = bridge => call('POST', `bridges/${at(bridge)}/resume`);
+export const retry = bridge => call('POST', `bridges/${at(bridge)}/retry`);
 export const top = (bridge, by) => call('GET', `bridges/${at(bridge)}/top?by=${by}`);
 export const tail = (bridge, query) => call('GET', `bridges/${at(bridge)}/tail?${new URLSearchParams(query)}`);
 export const replay = {

@@ -15,6 +15,7 @@ import {QueuePages} from './queues.js';
 import {useConfiguration} from './configuration.js';
 import {Connections} from './connections.js';
 import {withDeviceAccess} from './devices.js';
+import {inPlainTerms} from './wording.js';
 import {Editor} from './editor.js';
 import {Logo, ThemeButton} from './parts.js';
 
@@ -61,7 +62,10 @@ function useFocus(page, name) {
 
 async function overview() {
   const found = await api.overview();
-  const bridges = found.bridges.map(bridge => withDeviceAccess(bridge, found.config.warnings));
+  const bridges = found.bridges.map(bridge => {
+    const reason = inPlainTerms(bridge.status_reason);
+    return withDeviceAccess(reason === bridge.status_reason ? bridge : {...bridge, status_reason: reason}, found.config.warnings);
+  });
   return bridges.every((bridge, index) => bridge === found.bridges[index]) ? found : {...found, bridges};
 }
 

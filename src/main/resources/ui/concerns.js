@@ -41,6 +41,8 @@ export function ofBridge(bridge) {
     lost: losing && !bridge.loss_ended && !KEPT.includes(losing.reason) ? losing.per_minute : 0,
     what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
     todo: bridge.advice,
+    nextAttempt: bridge.next_attempt_at,
+    reconnecting: Boolean(bridge.next_attempt_at) || bridge.connectors.some(({status}) => status === 'disconnected'),
   };
 }
 
@@ -96,7 +98,7 @@ function together(one, other) {
   const least = key => [one[key], other[key]].filter(time => time).sort()[0];
   const sum = key => (one[key] ?? 0) + (other[key] ?? 0);
   return {...one, names: [...one.names, ...other.names], since: least('since'), full: least('full'), through: null,
-    waiting: sum('waiting'), dead: sum('dead'), lost: sum('lost')};
+    nextAttempt: least('nextAttempt'), waiting: sum('waiting'), dead: sum('dead'), lost: sum('lost')};
 }
 
 /** "since 08:00 (2 h 1 m), 2,616 messages wait" */

@@ -3,6 +3,7 @@ import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, duration, some} from './format.js';
 import {Cell, Confirm, StatusGlyph} from './parts.js';
+import {inPlainTerms} from './wording.js';
 
 /** @typedef {'offline' | 'stale' | 'degraded' | 'behind' | 'ok'} Status */
 /**
@@ -198,7 +199,8 @@ function Notices({fleet}) {
 
 /** @param {{site: Site, now: number, retire: (name: string) => void}} props */
 function SiteRow({site, now, retire}) {
-  const {name, status, last_contact: contact, reason, waiting, oldest_age_ms: oldest, drop, dead_letters: dead, free_bytes: free, version} = site;
+  const {name, status, last_contact: contact, waiting, oldest_age_ms: oldest, drop, dead_letters: dead, free_bytes: free, version} = site;
+  const reason = inPlainTerms(site.reason);
   const validFor = site.certificate_expiry === null ? null : Date.parse(site.certificate_expiry) - now;
   const silent = status === 'offline' || status === 'stale';
   const note = contact === null ? 'no report received' : silent ? 'figures of its last report' : reason;
@@ -242,7 +244,7 @@ function BridgeLine({bridge}) {
   ];
   return html`
     <li>
-      <b>${bridge.name}</b> ${bridge.status}${bridge.reason && `: ${bridge.reason}`}
+      <b>${bridge.name}</b> ${bridge.status}${bridge.reason && `: ${inPlainTerms(bridge.reason)}`}
       <p class="muted">${facts.filter(fact => fact).join(', ')}</p>
     </li>`;
 }

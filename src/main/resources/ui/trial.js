@@ -2,6 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {submitted} from './draft.js';
 import {StatusGlyph} from './parts.js';
+import {inPlainTerms} from './wording.js';
 
 const CONNECTING = {name: 'DNS', tcp: 'TCP', tls: 'TLS', mqtt: 'Authentication'};
 const STEPS = {...CONNECTING, publish: 'Publish', disk: 'Disk', remote: 'Remote'};
@@ -33,7 +34,7 @@ export function Steps({result, brief}) {
             <li key=${step} class=${ok ? 'ok' : 'error'}>
               <${StatusGlyph} status=${ok ? 'ok' : 'error'} />
               <div><strong>${STEPS[step]}</strong> <span class="muted">${millis} ms</span>
-                <p>${detail}</p>${advice && html`<p class="todo">${advice}.</p>`}</div>
+                <p>${inPlainTerms(detail)}</p>${advice && html`<p class="todo">${advice}.</p>`}</div>
             </li>`)}
         </ul>`}
     </div>`;

@@ -1,5 +1,6 @@
 import {html} from './vendor/preact-htm.js';
 import {addressOf, byUrgency, facts} from './concerns.js';
+import {Retry} from './retry.js';
 
 /** More than can be read at once help nobody; all are in the lists. */
 const MOST = 5;
@@ -34,5 +35,6 @@ export function Trouble({concern, linked}) {
       ${linked && names.length > MOST_NAMES && html`<span>and ${names.length - MOST_NAMES} more </span>`}
       <b>${what}</b>${told && `: ${told}`}.
     </p>
-    ${todo && html`<p class="todo">${todo}.</p>`}`;
+    ${todo && html`<p class="todo">${todo}.</p>`}
+    ${concern.reconnecting && html`<${Retry} names=${names} at=${concern.nextAttempt} />`}`;
 }

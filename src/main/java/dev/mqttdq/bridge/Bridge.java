@@ -418,7 +418,8 @@ final class Bridge implements Running {
                         session.problem(),
                         stalled,
                         connectors.flow())
-                .withLinks(connectors.version(), context.network().warnings(now.source()), connectors.warnings());
+                .withLinks(connectors.version(), context.network().warnings(now.source()), connectors.warnings())
+                .withNextAttempt(context.systemClock(), ingress.untilNextAttempt(), connectors.untilNextAttempt());
     }
 
     private BufferSnapshot buffer(int index, PartitionSnapshot partition, long limitBytes) {

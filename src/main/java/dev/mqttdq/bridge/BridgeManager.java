@@ -12,6 +12,7 @@ import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.LogId;
@@ -264,7 +265,15 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
             bridge.pause(false);
             stay(bridge);
         });
+        retry(name);
         log.info("{}: resumed by an operator", bridge);
+    }
+
+    @Override
+    public void retry(String name) {
+        BridgeSettings settings = enabled(name).settings();
+        ConnectDelay.endBackOff(context.network(), settings.source());
+        ConnectDelay.endBackOff(context.network(), settings.remote());
     }
 
     private ManagedBridge enabled(String name) {

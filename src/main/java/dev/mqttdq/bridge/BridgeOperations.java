@@ -33,8 +33,11 @@ public interface BridgeOperations {
      */
     void pause(String bridge);
 
-    /** Ends a pause, and subscribes again after {@link ScaleDown#drain}. */
+    /** Ends a pause, subscribes again after {@link ScaleDown#drain}, and includes a {@link #retry}. */
     void resume(String bridge);
+
+    /** Ends the back-off of the connections to the bridge's source and remote. The limits against bans still apply. */
+    void retry(String bridge);
 
     /** Tracks a test message that is about to pass through a bridge, instead of any earlier one. */
     TestMessage follow(String bridge);

@@ -27,6 +27,7 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,8 +38,8 @@ import org.springframework.util.Assert;
  * its {@link ConnectorState}, and the {@link Sender} moves the messages. Messages that are in flight when the
  * connection closes are read from disk again, unless the session is resumed.
  *
- * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats} and
- * {@link #lastProgressNanos}.
+ * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats},
+ * {@link #untilNextAttempt} and {@link #lastProgressNanos}.
  */
 final class Connector implements ConnectionListener<PublishingConnection>, Sender.Owner {
 
@@ -428,6 +429,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
 
     ConnectorSnapshot snapshot() {
         return snapshot;
+    }
+
+    Optional<Duration> untilNextAttempt() {
+        return supervisor.untilNextAttempt();
     }
 
     FlowStats flowStats() {

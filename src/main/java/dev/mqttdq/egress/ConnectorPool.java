@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -194,6 +195,13 @@ public final class ConnectorPool {
     /** Returns the connectors' snapshots by index. */
     public List<ConnectorSnapshot> snapshots() {
         return connectors.stream().map(Connector::snapshot).toList();
+    }
+
+    /** The time until the first of the waiting connectors tries again; empty if none waits. */
+    public Optional<Duration> untilNextAttempt() {
+        return connectors.stream()
+                .flatMap(connector -> connector.untilNextAttempt().stream())
+                .min(Duration::compareTo);
     }
 
     /** The progress time of the connector that has been stuck longest, so that the others cannot hide it. */

@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.RenewedFiles;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -83,6 +84,11 @@ public final class IngressAdapter extends SourceAdapter {
     /** Whether the next connect waits for the connect budget. */
     public boolean waitsForBudget() {
         return session().waitsForBudget();
+    }
+
+    @Override
+    public Optional<Duration> untilNextAttempt() {
+        return session().untilNextAttempt();
     }
 
     /** Sets which retained messages are stored and restored. Call it before the start. */

@@ -9,6 +9,7 @@ import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -58,6 +59,11 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     }
 
     public abstract IngressState state();
+
+    /** The time until it tries to connect again; empty unless it waits for that. */
+    public Optional<Duration> untilNextAttempt() {
+        return Optional.empty();
+    }
 
     /** Completes once no later message is missed. */
     public abstract CompletableFuture<Void> subscribed();

@@ -4,6 +4,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
@@ -14,6 +15,7 @@ import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Attachment;
@@ -276,7 +278,14 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void pause(String name, boolean paused) {
-        change(() -> queue(name).pause(paused));
+        change(() -> {
+            ManagedQueue queue = queue(name);
+            queue.pause(paused);
+            BrokerSettings source = queue.commonSettings().source();
+            if (!paused && source != null) {
+                ConnectDelay.endBackOff(context.network(), source);
+            }
+        });
     }
 
     @Override

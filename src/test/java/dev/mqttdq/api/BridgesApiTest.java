@@ -98,6 +98,14 @@ class BridgesApiTest {
     }
 
     @Test
+    void aRetryDoesNotResume() throws Exception {
+        assertThat(new Http(port).send("POST", BRIDGES + "/to-cloud/retry", "").statusCode())
+                .isEqualTo(204);
+
+        assertThat(operations.calls()).containsExactly("retry to-cloud");
+    }
+
+    @Test
     void pausesAndResumesOverTheRestApi() throws Exception {
         Http http = new Http(port);
 

@@ -67,6 +67,11 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     }
 
     @Override
+    public void retry(String bridge) {
+        call("retry", bridge, isConfigured(bridge));
+    }
+
+    @Override
     public DeliveryTap tap(String bridge) {
         if (!isConfigured(bridge)) {
             throw new UnknownBridgeException(bridge);

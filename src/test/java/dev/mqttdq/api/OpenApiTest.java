@@ -124,6 +124,7 @@ class OpenApiTest {
         "GET,    /bridges/{bridge}/history,    /bridges/nobody/history,        404",
         "POST,   /bridges/{bridge}/pause,      /bridges/nobody/pause,          404",
         "POST,   /bridges/{bridge}/resume,     /bridges/nobody/resume,         404",
+        "POST,   /bridges/{bridge}/retry,      /bridges/nobody/retry,          404",
         "POST,   /bridges/{bridge}/test,       /bridges/to-cloud/test?topic=%23, 400",
         "POST,   /bridges/{bridge}/test,       /bridges/nobody/test?topic=a,   404",
         "GET,    /orphans/{bridge},            /orphans/nobody,                404",

@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.BridgeAssembly;
+import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationSources;
@@ -88,6 +89,10 @@ final class GatewaySite implements AutoCloseable {
         assertThat(condition.getAsBoolean())
                 .as("%s", bridges.operations().bridges())
                 .isTrue();
+    }
+
+    BridgeOperations operations() {
+        return bridges.operations();
     }
 
     BridgeSnapshot bridge(String name) {

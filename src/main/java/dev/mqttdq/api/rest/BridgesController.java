@@ -109,6 +109,12 @@ public class BridgesController {
         return ResponseEntity.noContent().build();
     }
 
+    @PostMapping("/bridges/{bridge}/retry")
+    ResponseEntity<Void> retry(@PathVariable String bridge) {
+        operations.retry(bridge);
+        return ResponseEntity.noContent().build();
+    }
+
     @GetMapping("/orphans/{bridge}")
     ResponseEntity<OrphanCounts> countOrphans(@PathVariable String bridge) {
         return PluginApi.json(new OrphanCounts(operations.orphanedMessages(bridge), operations.orphanedCopies(bridge)));

@@ -16,8 +16,11 @@ import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.client.LinkWarning;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
@@ -203,6 +206,16 @@ public record BridgeSnapshot(
                         link.using(version),
                         "sourceReport",
                         sourceReport.plus(new SourceReport(warnings, 0, 0, 0))));
+    }
+
+    /** Adds the earlier of the next connection attempts at the source and at the remote, in whole seconds. */
+    public BridgeSnapshot withNextAttempt(
+            InstantSource clock, Optional<Duration> atSource, Optional<Duration> atRemote) {
+        return Stream.concat(atSource.stream(), atRemote.stream())
+                .min(Duration::compareTo)
+                .map(wait -> link.retryingAt(clock.instant().plus(wait).truncatedTo(ChronoUnit.SECONDS)))
+                .map(retrying -> Records.copy(BridgeSnapshot.class, this, Map.of("link", retrying)))
+                .orElse(this);
     }
 
     private static SourceWarning shown(LinkWarning warning, boolean degraded) {

@@ -2,6 +2,7 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.flow.Bottleneck;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
  * @param bottleneck What limits the rate at which the backlog drains
  * @param protoVer Lowest MQTT version in use on the connections to the remote: v3, v4 or v5; null while disconnected
+ * @param nextAttemptAt Time of the next attempt to connect to the remote or the source; null if none is waiting
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record LinkReport(
@@ -23,17 +25,23 @@ public record LinkReport(
         long window,
         long bytesSent,
         Bottleneck bottleneck,
-        @Nullable String protoVer) {
+        @Nullable String protoVer,
+        @Nullable Instant nextAttemptAt) {
 
     public static final LinkReport NONE = new LinkReport(0, 0, 0, Bottleneck.NONE);
 
     /** Creates the report of a bridge without a connection. */
     public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
-        this(rttMs, window, bytesSent, bottleneck, null);
+        this(rttMs, window, bytesSent, bottleneck, null, null);
     }
 
     LinkReport using(@Nullable ProtocolVersion version) {
-        return new LinkReport(rttMs, window, bytesSent, bottleneck, version == null ? null : version.label());
+        return new LinkReport(
+                rttMs, window, bytesSent, bottleneck, version == null ? null : version.label(), nextAttemptAt);
+    }
+
+    LinkReport retryingAt(Instant time) {
+        return new LinkReport(rttMs, window, bytesSent, bottleneck, protoVer, time);
     }
 
     LinkReport plus(LinkReport other) {
@@ -43,6 +51,7 @@ public record LinkReport(
                 bytesSent + other.bytesSent,
                 bottleneck.or(other.bottleneck),
                 BridgeSnapshot.either(
-                        protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())));
+                        protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())),
+                BridgeSnapshot.either(nextAttemptAt, other.nextAttemptAt, BinaryOperator.minBy(Instant::compareTo)));
     }
 }

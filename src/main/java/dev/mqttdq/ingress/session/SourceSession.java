@@ -21,6 +21,7 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -141,6 +142,11 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Any thread may call it. */
     public boolean waitsForBudget() {
         return supervisor.budgetWait() != null;
+    }
+
+    /** Empty unless it waits to connect. Any thread may call it. */
+    public Optional<Duration> untilNextAttempt() {
+        return supervisor.untilNextAttempt();
     }
 
     /** Completes when the broker first grants the subscription. */

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -63,6 +64,7 @@ final class BrokerWatch implements ConnectionObserver {
     private final Consumer<BrokerSettings> onOutage;
     private final ConnectThrottle throttle = new ConnectThrottle();
     private final Ban ban = new Ban();
+    private final AtomicInteger retryRequests = new AtomicInteger();
 
     /** The budgets by client ID, or by the name of a connection whose ID is that of the user who opens it. */
     private final Map<String, ConnectBudget> budgets = new HashMap<>();
@@ -103,6 +105,17 @@ final class BrokerWatch implements ConnectionObserver {
 
     ConnectThrottle throttle() {
         return throttle;
+    }
+
+    /** See {@link ConnectDelay#endBackOff}. */
+    void requestRetry() {
+        throttle.requestRetry();
+        retryRequests.incrementAndGet();
+    }
+
+    /** How often {@link #requestRetry} has been called. The waiting connections poll it. */
+    int retryRequests() {
+        return retryRequests.get();
     }
 
     LoginLimit loginLimit() {

@@ -132,7 +132,7 @@ public final class ClosePolicy {
         countedCloses = 0;
     }
 
-    /** Another user has just connected to the broker. */
+    /** Another user has just connected to the broker, or an operator asks for an attempt. */
     void brokerIsReachable() {
         delay = Duration.ZERO;
     }

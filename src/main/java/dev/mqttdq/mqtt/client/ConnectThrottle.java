@@ -36,9 +36,12 @@ final class ConnectThrottle {
         int maxSockets;
         long lastFailure;
 
-        /** The delay after the last failure; null until a user requests a permit. */
+        /** The delay after the last failure; null until a user asks for it. */
         @Nullable
         Duration delay;
+
+        /** Whether the next permit needs no delay. */
+        boolean retryRequested;
 
         @Nullable
         Object trying;
@@ -96,10 +99,7 @@ final class ConnectThrottle {
             return null;
         }
         outage.waiting.add(user);
-        if (outage.delay == null) {
-            outage.delay = backOff.after(outage.failures);
-        }
-        long remaining = outage.lastFailure + outage.delay.toNanos() - now;
+        long remaining = remainingDelay(attempt, backOff, now).toNanos();
         if (remaining > 0) {
             return new Wait(Duration.ofNanos(Math.min(remaining, POLL.toNanos())), outage.cause);
         }
@@ -110,9 +110,27 @@ final class ConnectThrottle {
             return new Wait(POLL, outage.cause);
         }
         leave(user);
+        outage.retryRequested = false;
         outage.trying = user;
         outage.permitEnds = now + attempt.broker().connectTimeout().toNanos();
         return null;
+    }
+
+    /** What is left of the delay before any user gets a permit; zero or less if there is none. */
+    synchronized Duration remainingDelay(ConnectionSettings attempt, BackOff backOff, long now) {
+        Outage outage = outages.get(attempt.server());
+        if (outage == null || outage.retryRequested) {
+            return Duration.ZERO;
+        }
+        if (outage.delay == null) {
+            outage.delay = backOff.after(outage.failures);
+        }
+        return outage.delay.minusNanos(now - outage.lastFailure);
+    }
+
+    /** Gives the next permit for each server without a delay. */
+    synchronized void requestRetry() {
+        outages.values().forEach(outage -> outage.retryRequested = true);
     }
 
     synchronized void leave(Object user) {

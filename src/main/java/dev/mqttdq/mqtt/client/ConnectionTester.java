@@ -84,7 +84,7 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
     }
 
     /**
-     * All steps up to the first that fails.
+     * All steps up to the first that fails. An accepted connection ends the back-off of those that wait for the broker.
      *
      * @param topic to which a message is published; null for none
      */
@@ -112,6 +112,9 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
         }
         if (tester.connection != null) {
             tester.connection.disconnect();
+        }
+        if (connected) {
+            ConnectDelay.endBackOff(network, settings.broker());
         }
         return tester.steps;
     }

@@ -20,7 +20,10 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -33,10 +36,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a connection to a broker, with a new {@link MqttConnection} for each attempt. Late events of a discarded
- * connection are ignored. A reconnect waits for the delay of the {@link ClosePolicy}, then for the
- * {@link ConnectBudget}, and, while a remote refuses all connections, for the {@link ConnectThrottle}.
+ * connection are ignored. Each attempt waits until it has no {@link ConnectDelay}.
  *
- * <p>Belongs to one {@link EventLoop}, on which its listener runs. Any thread may call {@link #budgetWait}.
+ * <p>Belongs to one {@link EventLoop}, on which its listener runs. Any thread may call {@link #budgetWait} and
+ * {@link #untilNextAttempt}.
  */
 public final class SupervisedConnection {
 
@@ -59,7 +62,7 @@ public final class SupervisedConnection {
     }
 
     private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
-    /** How soon a wait ends early: for a new message, or because a shared connection is open again. */
+    /** How soon a wait ends early: for a new message, on request, or because a shared connection is open again. */
     private static final Duration POLL = Duration.ofMillis(250);
 
     private static final Duration CHECK_POLL = Duration.ofMillis(100);
@@ -97,7 +100,12 @@ public final class SupervisedConnection {
     // These describe the last disconnect.
     private ClosePolicy.Action action = ClosePolicy.Action.RESEND;
     private @Nullable LinkWarning diagnosis;
-    private volatile @Nullable String budgetWait;
+
+    /** Null unless the next attempt is delayed. */
+    private volatile @Nullable Wait wait;
+
+    /** The broker's {@link BrokerWatch#retryRequests} that an attempt or a connection has already served. */
+    private int servedRetryRequests;
 
     /** Whether the listener has learned of a failed attempt since the last connection. */
     private boolean outageReported;
@@ -113,6 +121,8 @@ public final class SupervisedConnection {
             BiFunction<ConnectionSettings, ConnectionListener<C>, C> factory,
             ConnectionListener<C> listener,
             boolean watched) {}
+
+    private record Wait(ConnectDelay delay, long sinceNanos) {}
 
     private SupervisedConnection(
             ConnectionLog connectionLog,
@@ -180,7 +190,7 @@ public final class SupervisedConnection {
     public void start() {
         loop.assertOnLoop();
         if (state == State.STOPPED) {
-            connect();
+            connectWhenDue(null);
         }
     }
 
@@ -202,7 +212,7 @@ public final class SupervisedConnection {
     private void stop(Consumer<MqttConnection> close) {
         loop.assertOnLoop();
         cancelTimers();
-        budgetWait = null;
+        wait = null;
         connectionLog.stopped(this);
         Attempt<?> last = attempt;
         attempt = null;
@@ -244,7 +254,7 @@ public final class SupervisedConnection {
                         .action();
                 role.listener().disconnected(reason);
             }
-            connect();
+            connectWhenDue(null);
         }
     }
 
@@ -281,7 +291,14 @@ public final class SupervisedConnection {
 
     /** Describes the wait for the status; null unless the next connect waits for its budget. */
     public @Nullable String budgetWait() {
-        return budgetWait;
+        Wait current = wait;
+        return current == null ? null : current.delay.status();
+    }
+
+    /** Empty unless the next attempt is delayed. */
+    public Optional<Duration> untilNextAttempt() {
+        return Optional.ofNullable(wait)
+                .map(current -> current.delay.remaining().minusNanos(loop.nanoTime() - current.sinceNanos));
     }
 
     /**
@@ -292,15 +309,89 @@ public final class SupervisedConnection {
         return this;
     }
 
-    private void connect() {
-        if (watch != null && watch.loginLimit().isChecking()) {
-            pollAfter(CHECK_POLL, this::connect);
+    /** @param last the settings of the attempt or connection that has ended; null if this follows no close */
+    private void connectWhenDue(@Nullable ConnectionSettings last) {
+        ConnectionSettings retried =
+                last == null ? null : last.with(last.options().withRotation(rotation));
+        ConnectDelay delay = delay(retried);
+        if (delay == null) {
+            wait = null;
+            connect();
             return;
         }
+        wait = new Wait(delay, loop.nanoTime());
+        if (delay.reason() != ConnectDelay.Reason.THROTTLE) {
+            // It may have asked for a permit while a shared attempt was open. Keeping that place would block the
+            // others.
+            cancelTimers();
+        }
+        pollAfter(delay.remaining(), () -> connectWhenDue(last));
+        RemoteException cause = delay.cause();
+        if (retried != null && cause != null) {
+            adoptFailure(retried, cause);
+        }
+    }
+
+    /**
+     * Returns null if the attempt may begin now; it then has the throttle's permit, if it needs one.
+     *
+     * @param retried null if the attempt follows no close
+     */
+    private @Nullable ConnectDelay delay(@Nullable ConnectionSettings retried) {
+        long now = ioThread.nanoTime();
+        ConnectionSettings next = nextSettings();
         // An auxiliary connection may be stopped and started with each reconnect of a bridge.
-        if (waitsForBudget(!role.watched(), this::connect)) {
-            return;
+        boolean needsToken = retried != null || !role.watched();
+        ConnectBudget.Wait forBudget = budgetFor(next).request(next.broker(), needsToken, now);
+        Duration ownBackOff = retried == null ? Duration.ZERO : remainingBackOff();
+        Duration sharedBackOff = Duration.ZERO;
+        if (retried != null && throttle != null) {
+            sharedBackOff = throttle.remainingDelay(retried, policy.delays(retried.broker()), now);
         }
+        Duration anyBackOff = Collections.max(List.of(ownBackOff, sharedBackOff));
+
+        if (forBudget != null) {
+            Duration remaining = Collections.max(List.of(forBudget.delay(), anyBackOff));
+            return new ConnectDelay(ConnectDelay.Reason.BUDGET, remaining, forBudget.status(), null);
+        }
+        if (ownBackOff.compareTo(Duration.ZERO) > 0) {
+            return new ConnectDelay(ConnectDelay.Reason.BACK_OFF, anyBackOff);
+        }
+        if (watch != null && watch.loginLimit().isChecking()) {
+            return new ConnectDelay(ConnectDelay.Reason.LOGIN_CHECK, CHECK_POLL);
+        }
+        if (retried == null || throttle == null) {
+            return null;
+        }
+        ConnectThrottle.Wait forPermit = throttle.requestPermit(this, retried, policy.delays(retried.broker()), now);
+        if (forPermit == null) {
+            return null;
+        }
+        Duration remaining = Collections.max(List.of(forPermit.delay(), sharedBackOff));
+        return new ConnectDelay(ConnectDelay.Reason.THROTTLE, remaining, null, forPermit.cause());
+    }
+
+    private Duration remainingBackOff() {
+        if (watch != null && watch.retryRequests() != servedRetryRequests) {
+            policy.brokerIsReachable();
+        }
+        return policy.remainingDelay(budget != null && budget.isOpen(), loop.nanoTime());
+    }
+
+    /** The failed attempt of another user stands for this one's. */
+    private void adoptFailure(ConnectionSettings retried, RemoteException cause) {
+        if (retried.servers().size() > 1) {
+            rotation++;
+        }
+        if (!outageReported) {
+            outageReported = true;
+            RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));
+            connectionLog.disconnected(this, retried.server(), reason);
+            role.listener().disconnected(reason);
+        }
+    }
+
+    private void connect() {
         state = State.CONNECTING;
         int requested = ++confirmations;
         CompletableFuture<?> confirmed = lease.confirm();
@@ -332,17 +423,6 @@ public final class SupervisedConnection {
         return budget == null ? broker.newBudget() : budget;
     }
 
-    private boolean waitsForBudget(boolean needsToken, Runnable askAgain) {
-        ConnectionSettings next = nextSettings();
-        ConnectBudget.Wait wait = budgetFor(next).request(next.broker(), needsToken, ioThread.nanoTime());
-        budgetWait = wait == null ? null : wait.status();
-        if (wait != null) {
-            cancelTimers();
-            pollAfter(wait.delay(), askAgain);
-        }
-        return wait != null;
-    }
-
     private void pollAfter(Duration delay, Runnable step) {
         state = State.WAITING;
         timer = loop.schedule(delay.compareTo(POLL) < 0 ? delay : POLL, step);
@@ -354,6 +434,7 @@ public final class SupervisedConnection {
         budget = budgetFor(now);
         if (role.watched()) {
             watch = broker;
+            servedRetryRequests = broker.retryRequests();
             throttle = now.broker().isLocal() ? null : broker.throttle();
         }
         // Network lets the watch observe all other connections, because it knows which ones are shared.
@@ -404,6 +485,9 @@ public final class SupervisedConnection {
         cancelTimers();
         attempt = null;
         which.connection.abort();
+        if (wasConnected && watch != null) {
+            servedRetryRequests = watch.retryRequests();
+        }
         ClosePolicy.Decision decision = policy.closed(reason, which.settings, wasConnected, loop.nanoTime());
         log.debug("{}: {}; {}", which.settings.clientId(), reason.getMessage(), decision);
         action = decision.action();
@@ -419,7 +503,7 @@ public final class SupervisedConnection {
         connectionLog.disconnected(this, which.settings.server(), reason);
         outageReported = !wasConnected;
         diagnose(reason.disconnect());
-        pollAfter(decision.delay(), () -> retry(which.settings));
+        pollAfter(decision.delay(), () -> connectWhenDue(which.settings));
         role.listener().disconnected(reason);
     }
 
@@ -449,43 +533,6 @@ public final class SupervisedConnection {
                 + (diagnosis == null || reason.disconnect() == null || clientIdConflict() != null
                         ? ""
                         : "; " + diagnosis.message());
-    }
-
-    private void retry(ConnectionSettings last) {
-        if (waitsForBudget(true, () -> retry(last))) {
-            return;
-        }
-        Duration delay = policy.remainingDelay(budget != null && budget.isOpen(), loop.nanoTime());
-        if (delay.compareTo(Duration.ZERO) > 0) {
-            // It may have asked for a permit while a shared attempt was open. Keeping that place would block the
-            // others.
-            cancelTimers();
-            pollAfter(delay, () -> retry(last));
-            return;
-        }
-        ConnectionSettings next = last.with(last.options().withRotation(rotation));
-        ConnectThrottle.Wait wait = throttle == null
-                ? null
-                : throttle.requestPermit(this, next, policy.delays(next.broker()), ioThread.nanoTime());
-        if (wait == null) {
-            connect();
-            return;
-        }
-        timer = loop.schedule(wait.delay(), () -> retry(last));
-        RemoteException cause = wait.cause();
-        if (cause == null) {
-            return;
-        }
-        // The failed attempt of another user stands for this one's.
-        if (next.servers().size() > 1) {
-            rotation++;
-        }
-        if (!outageReported) {
-            outageReported = true;
-            RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));
-            connectionLog.disconnected(this, next.server(), reason);
-            role.listener().disconnected(reason);
-        }
     }
 
     /** Whether an attempt is waiting for its outcome. */

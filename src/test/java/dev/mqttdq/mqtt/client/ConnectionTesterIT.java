@@ -5,12 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.TestSessions;
 import dev.mqttdq.mqtt.client.ConnectionTester.Step;
+import dev.mqttdq.mqtt.packet.Connack;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +77,38 @@ class ConnectionTesterIT {
 
             assertThat(last.step()).isEqualTo("publish");
             assertThat(last.ok()).isFalse();
+        }
+    }
+
+    @Test
+    void aSuccessfulTestEndsTheBackOff() throws InterruptedException {
+        BlockingQueue<String> events = new LinkedBlockingQueue<>();
+        try (Mosquitto broker = Mosquitto.builder().build();
+                EventLoop loop = new EventLoop("test", System::nanoTime)) {
+            SupervisedConnection waiting = SupervisedConnection.publishing(
+                    new ConnectionLog("test", loop::nanoTime),
+                    loop,
+                    network.nextIoThread(),
+                    () -> TestSessions.at(broker.port(), SslSettings.OFF, ProtocolVersion.V5, 0),
+                    new BackOff(Duration.ofHours(1), Duration.ofHours(1), () -> 0),
+                    new ConnectionListener<>() {
+                        @Override
+                        public void connected(PublishingConnection connection, Connack connack) {
+                            events.add("connected");
+                        }
+
+                        @Override
+                        public void disconnected(RemoteException reason) {
+                            events.add("disconnected");
+                        }
+                    });
+            loop.execute(waiting::start);
+            assertThat(events.poll(30, TimeUnit.SECONDS)).isEqualTo("disconnected");
+            broker.start();
+
+            run(broker.port(), SslSettings.OFF, null);
+
+            assertThat(events.poll(30, TimeUnit.SECONDS)).isEqualTo("connected");
         }
     }
 
