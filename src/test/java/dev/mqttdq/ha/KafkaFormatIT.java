@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.ha.Site.Instance;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.upgrade.BatchesAndReplay;
@@ -19,8 +20,10 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -30,10 +33,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("system")
 @Tag("kafka")
-@Tag("ci")
 class KafkaFormatIT {
     @ParameterizedTest
     @ValueSource(ints = 1)
+    @Tag("ci")
     void storedDataOpensWhole(int format, @TempDir Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         String deployment = "format-" + format;
@@ -77,11 +80,20 @@ class KafkaFormatIT {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void format2HasUngrantedFiltersAndRestoredCopies(@TempDir Path directory) throws IOException {
+        openFormat2(false, directory);
+    }
+
     /** Format 2 only adds data, which release 423ecbbd must tolerate during a rolling upgrade. */
-    @ParameterizedTest(name = "opened by release 423ecbbd: {0}")
-    @ValueSource(booleans = {false, true})
-    void format2HasUngrantedFiltersAndRestoredCopies(boolean formerRelease, @TempDir Path directory)
-            throws IOException {
+    @Test
+    @Tag("upgrades")
+    void theFormerReleaseOpensFormat2(@TempDir Path directory) throws IOException {
+        openFormat2(true, directory);
+    }
+
+    private static void openFormat2(boolean formerRelease, Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         Path fixture = Path.of("src/test/upgrade/kafka-format-2.json.gz");
         if (Boolean.getBoolean("fixture.record") && Files.notExists(fixture)) {
@@ -131,6 +143,7 @@ class KafkaFormatIT {
                 "5d338352",
                 "c13f3419"
             })
+    @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         Path fixture = Path.of("src/test/upgrade/kafka-" + deployment + ".json.gz");
@@ -173,19 +186,19 @@ class KafkaFormatIT {
         }
     }
 
+    static List<String> olderReleases() {
+        return Releases.olderFrom("423ecbbd");
+    }
+
+    @Test
+    @Tag("ci")
+    void instancesOfTheLatestReleaseUpgrade(@TempDir Path directory) {
+        instancesOfAReleaseUpgradeOneByOneWithABacklog(Releases.LATEST, directory);
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "423ecbbd",
-                "691928e9",
-                "741382d0",
-                "c08f05df",
-                "a4d19e65",
-                "afc57e35",
-                "5de791fe",
-                "5d338352",
-                "c13f3419"
-            })
+    @MethodSource("olderReleases")
+    @Tag("upgrades")
     void instancesOfAReleaseUpgradeOneByOneWithABacklog(String release, @TempDir Path directory) {
         String bridges = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "");
         try (Site site = new Site(KafkaCluster.shared(), "rolling-" + release, directory, 2, bridges);

@@ -32,6 +32,11 @@ public final class Releases {
 
     private Releases() {}
 
+    /** The releases from this one on, without the latest. */
+    public static List<String> olderFrom(String first) {
+        return ALL.subList(ALL.indexOf(first), ALL.size() - 1);
+    }
+
     /** The source tree of a release. */
     public static Path source(String commit) {
         return jar(commit).resolve("../..").normalize();

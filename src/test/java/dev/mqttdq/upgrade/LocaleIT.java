@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Release 0.9.0 named segment files with the digits of the locale, and could not find them again. */
 @Tag("system")
+@Tag("upgrades")
 class LocaleIT {
 
     private static final int MESSAGES = 5_000;

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The two ends of a batched link are upgraded at different times. */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "git"})
-@Tag("ci")
+@Tag("upgrades")
 class MixedBatchedLinkIT {
 
     private static final String FIRST_RELEASE_WITH_BATCHES = "691928e9";

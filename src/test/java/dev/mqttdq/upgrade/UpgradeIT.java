@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,18 +32,35 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Replaces the running jar of each release with the packaged one. */
 @Tag("system")
 @RequiresPrograms({"mosquitto", "mosquitto_sub", "git"})
-@Tag("ci")
 class UpgradeIT {
 
     @TempDir
     Path directory;
 
-    static List<String> releases() {
-        return Releases.ALL;
+    static List<String> olderReleases() {
+        return Releases.olderFrom("9966f4f");
+    }
+
+    /** The first release has another peer protocol. */
+    static List<String> olderPeers() {
+        return Releases.olderFrom("a2d9aea");
+    }
+
+    @Test
+    @Tag("ci")
+    void theLatestReleaseKeepsItsData() {
+        keepsBacklogQueuesAndBrokerSessions(Releases.LATEST);
+    }
+
+    @Test
+    @Tag("ci")
+    void aClusterOfTheLatestReleaseUpgrades() {
+        threeInstancesUpgradeOneByOneUnderTraffic(Releases.LATEST);
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @MethodSource("olderReleases")
+    @Tag("upgrades")
     void keepsBacklogQueuesAndBrokerSessions(String release) {
         upgrade(release, state -> {});
     }
@@ -50,6 +68,7 @@ class UpgradeIT {
     /** The last release without {@code defaults}, and the first with it. */
     @ParameterizedTest
     @ValueSource(strings = {"423ecbbd", "691928e9"})
+    @Tag("upgrades")
     void keepsThemWhenTheUpgradeSwitchesToDefaultsV2(String release) {
         upgrade(release, StoredState::switchToDefaultsV2);
     }
@@ -71,21 +90,9 @@ class UpgradeIT {
         }
     }
 
-    /** The first release has another peer protocol. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "a2d9aea",
-                "423ecbbd",
-                "691928e9",
-                "741382d0",
-                "c08f05df",
-                "a4d19e65",
-                "afc57e35",
-                "5de791fe",
-                "5d338352",
-                "c13f3419"
-            })
+    @MethodSource("olderPeers")
+    @Tag("upgrades")
     void threeInstancesUpgradeOneByOneUnderTraffic(String release) {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
                 .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
