@@ -121,7 +121,8 @@ async function showsWhatSavingDoes() {
   await page.locator('.field.bad').waitFor({state: 'detached'});
   await button('Review …').click();
   const plan = await dialog.innerText();
-  for (const step of [/Rebuild to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Purge the queue of plant-north/]) {
+  for (const step of [/Rebuild to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/,
+    /Reconnect the source of [^\n]*laboratory/, /Purge the queue of plant-north/]) {
     assert.match(plan, step);
   }
   await look('review');

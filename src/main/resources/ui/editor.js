@@ -149,6 +149,7 @@ function Plan({change, bridges, source}) {
     ['Add', without(change.added, Object.keys(change.renamed)), 'new'],
     ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), reconnects],
     ['Rebuild', change.rebuilt, reconnects],
+    ['Reconnect the source of', change.source_reconnects ?? [], 'QoS 0 messages published meanwhile are lost, unless the broker queues them'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
     ['Grant access to', change.users_added ?? [], 'these users can log in to the listener'],

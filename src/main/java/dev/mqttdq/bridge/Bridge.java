@@ -11,8 +11,6 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.egress.retry.RetryAdvice;
-import dev.mqttdq.egress.send.RemotePublisher;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressAdapter;
@@ -35,30 +33,29 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StreamKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.integration.channel.DirectChannel;
-import org.springframework.integration.dsl.IntegrationFlow;
-import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 
 /**
  * A running bridge: its partitions, the inbound flow that fills them, and the connectors that empty them. A
- * configuration change replaces it, unless the change affects only settings that are read for each message.
+ * configuration change replaces it, unless the change affects only the connectors or settings that are read for each
+ * message.
  *
  * <p>It stops the inbound flow, then the connectors, then the partitions, so that neither side uses a closed store.
  */
 final class Bridge implements Running {
 
     private static final Logger log = LoggerFactory.getLogger(Bridge.class);
-    private static final Duration INFLIGHT_GRACE = Duration.ofSeconds(3);
     private static final Duration RETAINED_CHECK = Duration.ofSeconds(1);
     private static final Duration SURPLUS_CHECK = Duration.ofMillis(250);
 
@@ -68,13 +65,12 @@ final class Bridge implements Running {
     private final BridgePartitions partitions;
     private final EventLoop ingressLoop;
     private final SourceAdapter ingress;
-    private final ConnectorPool connectors;
 
     /** Null if the source is the listener. */
     private final @Nullable RetainedRestore restore;
 
     private final InboundFlow inbound;
-    private final IntegrationFlowRegistration outbound;
+    private final OutboundFlow outbound;
 
     /** Null unless the bridge receives batches. */
     private final @Nullable Unbatcher unbatcher;
@@ -134,23 +130,19 @@ final class Bridge implements Running {
         replays = delivered == null
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
-        DirectChannel channel = new DirectChannel();
-        IntegrationFlow sending = IntegrationFlow.from(channel)
-                .handle(new RemotePublisher(), endpoint -> endpoint.advice(new RetryAdvice()))
-                .get();
-        outbound = context.flows().outbound(name + "-out", sending, channel);
-        connectors = new ConnectorPool(
+        Consumer<StoredMessage> published = replays == null ? stored -> {} : replays::published;
+        outbound = new OutboundFlow(
                 settings,
-                partitions.oldestFirst(),
+                partitions,
                 runtime,
-                channel,
-                counters.sending(
+                context.flows(),
+                now -> counters.sending(
                         partitions.deadLetters(),
                         node,
                         context.links(),
-                        context.sources().gateTo(settings.remote()),
+                        context.sources().gateTo(now.remote()),
                         context.systemClock(),
-                        replays == null ? stored -> {} : replays::published));
+                        published));
         inbound = new InboundFlow(
                 name,
                 subscription,
@@ -208,7 +200,7 @@ final class Bridge implements Running {
             unbatcher.follow(ingress.move());
             unbatcher.start();
         }
-        connectors.start();
+        connectors().start();
         inbound.start();
         if (replays != null) {
             replays.watchSpace();
@@ -221,7 +213,7 @@ final class Bridge implements Running {
 
     private void watchRetained(RetainedRestore retained) {
         ingressLoop.schedule(RETAINED_CHECK, () -> {
-            retained.check(connectors.snapshots());
+            retained.check(connectors().snapshots(), outbound.reconnects());
             watchRetained(retained);
         });
     }
@@ -249,14 +241,14 @@ final class Bridge implements Running {
         } catch (StorageException e) {
             log.error("{}: cannot delete a drained partition: {}", settings.name(), e.getMessage());
         }
-        connectors.retire(empty);
+        outbound.retire(empty);
         watchSurplus();
     }
 
     /** Applies a change of the settings that are read for each message. */
     void reconfigure(BridgeSettings next) {
         currentSettings = next;
-        connectors.reconfigure(next);
+        connectors().reconfigure(next);
         partitions.reconfigure(next);
         if (restore != null) {
             restore.reconfigure(next);
@@ -264,8 +256,24 @@ final class Bridge implements Running {
         reconfigureIngress(next);
     }
 
+    /** Disconnects from the destination only. Returns whether {@link #restartOutbound} may follow. */
+    boolean stopOutbound() throws InterruptedException {
+        return outbound.stop();
+    }
+
+    /** Connects to the destination with new settings, and applies those that are read for each message. */
+    void restartOutbound(BridgeSettings next) {
+        outbound.replace(next);
+        counters.warnings().clear();
+        reconfigure(next);
+        if (paused) {
+            connectors().pause(true);
+        }
+        connectors().start();
+    }
+
     private void reconfigureIngress(BridgeSettings next) {
-        BooleanSupplier storeQos0 = next.queue().storeQos0() ? () -> true : connectors::isConnected;
+        BooleanSupplier storeQos0 = next.queue().storeQos0() ? () -> true : outbound::isReachable;
         ingress.reconfigure(next.enqueueTimeout().plus(next.queue().commitInterval()), storeQos0);
         if (unbatcher != null) {
             unbatcher.storeQos0If(storeQos0);
@@ -277,7 +285,7 @@ final class Bridge implements Running {
     public void pause(boolean paused) {
         if (this.paused != paused) {
             this.paused = paused;
-            connectors.pause(paused);
+            connectors().pause(paused);
         }
     }
 
@@ -306,7 +314,7 @@ final class Bridge implements Running {
         if (paused) {
             return "paused by an operator";
         }
-        return connectors.snapshots().stream()
+        return connectors().snapshots().stream()
                 .filter(connector -> connector.problem() != null)
                 .findFirst()
                 .map(connector -> (connector.connected() ? "" : "remote not connected: ") + connector.problem())
@@ -328,7 +336,7 @@ final class Bridge implements Running {
                 inbound.drain();
             }
             try {
-                connectors.stop(INFLIGHT_GRACE);
+                outbound.stop();
             } finally {
                 // The source stops last, because its broker may drop messages from then on.
                 inbound.drainAndStop();
@@ -339,7 +347,7 @@ final class Bridge implements Running {
         } finally {
             partitions.close();
             ingressLoop.close();
-            context.flows().remove(outbound);
+            outbound.close();
         }
     }
 
@@ -384,7 +392,7 @@ final class Bridge implements Running {
     }
 
     ConnectorPool connectors() {
-        return connectors;
+        return outbound.connectors();
     }
 
     boolean isPaused() {
@@ -398,8 +406,10 @@ final class Bridge implements Running {
         List<BufferSnapshot> buffers = IntStream.range(0, all.size())
                 .mapToObj(index -> buffer(index, all.get(index), now.queue().maxTotalBytes()))
                 .toList();
-        List<ConnectorSnapshot> sending = connectors.snapshots().stream()
-                .map(connector -> connector.withDispatched(dispatched(connector.index(), generations)))
+        ConnectorPool connectors = connectors();
+        List<ConnectorSnapshot> pool = connectors.snapshots();
+        List<ConnectorSnapshot> sending = pool.stream()
+                .map(connector -> connector.withDispatched(dispatched(connector.index(), pool.size(), generations)))
                 .toList();
         Duration idle = Duration.ofNanos(context.nanoTime().getAsLong() - connectors.lastProgressNanos());
         IngressState session = ingress.state();
@@ -438,10 +448,10 @@ final class Bridge implements Running {
     }
 
     /** Counts the messages that were dispatched to a connector, and whose settlement is not on disk yet. */
-    private long dispatched(int connector, List<List<PartitionSnapshot>> generations) {
+    private static long dispatched(int connector, int poolSize, List<List<PartitionSnapshot>> generations) {
         return generations.stream()
                 .flatMapToLong(partitions -> IntStream.range(0, partitions.size())
-                        .filter(index -> index % settings.poolSize() == connector)
+                        .filter(index -> index % poolSize == connector)
                         .mapToLong(index -> partitions.get(index).dispatched()))
                 .sum();
     }

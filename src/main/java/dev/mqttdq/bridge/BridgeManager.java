@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,9 +44,10 @@ import org.slf4j.LoggerFactory;
  * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections
  * and counters.
  *
- * <p>A rebuild loses nothing: the broker session holds new messages meanwhile, and the backlog stays on disk. A
- * disabled bridge is purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes
- * run on the thread {@code bridge-manager}.
+ * <p>The backlog stays on disk during a rebuild, and the broker session holds new messages. A stock broker holds no
+ * QoS 0 message, so a change that concerns only the destination keeps the source connected. A disabled bridge is
+ * purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread
+ * {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 
@@ -99,7 +101,11 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         List<ManagedBridge> removed =
                 named(diff.bridges(ConfigurationDiff.Kind.REMOVED)).toList();
         all().values().removeAll(removed);
+        // All old connections close before a new one opens, or a shared one would alternate between the settings.
+        List<ManagedBridge> redirected = stopOutbound(
+                named(diff.bridges(ConfigurationDiff.Kind.OUTBOUND_ONLY)).toList());
         List<ManagedBridge> replaced = named(diff.bridges().keySet())
+                .filter(bridge -> !redirected.contains(bridge))
                 .filter(bridge -> diff.bridges().get(bridge.name()) != ConfigurationDiff.Kind.SENDING_ONLY
                         || !bridge.reconfigure(now))
                 .toList();
@@ -110,10 +116,22 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                     bridge.name(), (name, earlier) -> bridge.settings().renamedFrom());
         }
         replaced.forEach(bridge -> bridge.replace(now));
+        redirected.forEach(bridge -> bridge.restartOutbound(now));
         all().values().stream()
                 .filter(bridge -> !replaced.contains(bridge))
                 .forEach(bridge -> moves.recordNeighbours(bridge.settings()));
         addMissing(now);
+    }
+
+    /** Returns the bridges whose connectors have stopped. The others need a full rebuild. */
+    private List<ManagedBridge> stopOutbound(List<ManagedBridge> bridges) {
+        Set<ManagedBridge> stopped = ConcurrentHashMap.newKeySet();
+        inParallel(bridges, bridge -> {
+            if (bridge.stopOutbound()) {
+                stopped.add(bridge);
+            }
+        });
+        return bridges.stream().filter(stopped::contains).toList();
     }
 
     @Override

@@ -118,6 +118,28 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         return true;
     }
 
+    /** Stops its connectors, on any thread. Returns false if it needs a full rebuild, or is not running. */
+    boolean stopOutbound() {
+        Bridge running = running();
+        try {
+            return running != null && running.stopOutbound();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Starts new connectors after {@link #stopOutbound}. */
+    void restartOutbound(Configuration next) {
+        configuration = next;
+        restoreConnectionLimits();
+        Objects.requireNonNull(running()).restartOutbound(settings());
+        log.info(
+                "{}: reconnecting to {} with the new settings; the source stays connected",
+                this,
+                settings().remote().displayName());
+    }
+
     void removed() {
         counters.remove();
         log.warn("{}: removed from the configuration; its queue stays in {} as an orphan", this, directory);

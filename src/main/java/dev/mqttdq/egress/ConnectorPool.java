@@ -10,6 +10,7 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -49,6 +51,7 @@ public final class ConnectorPool {
     private final AtomicReference<RateLimit> rate;
     private final List<Connector> connectors;
     private final List<FormerPartition> former = new ArrayList<>();
+    private final AtomicBoolean stopping = new AtomicBoolean();
 
     /**
      * @param generations the partitions by index: those of earlier generations, oldest first, then the current ones
@@ -58,11 +61,12 @@ public final class ConnectorPool {
     public ConnectorPool(
             BridgeSettings settings,
             List<List<PartitionQueue>> generations,
-            ClientRuntime runtime,
+            ClientRuntime ofBridge,
             MessageChannel outbound,
             SendingContext sending) {
         this.settings = settings;
-        this.runtime = runtime;
+        // The polls of files and former partitions end with the pool, which its bridge may outlive.
+        runtime = ofBridge.withChildLoop();
         LongSupplier nanoTime = runtime.loop()::nanoTime;
         connections = new ConnectionLog(settings.name(), nanoTime);
         hangUps = new HangUpEvidence(
@@ -155,18 +159,28 @@ public final class ConnectorPool {
         onEach(connector -> connector.reconfigure(settings));
     }
 
-    /** Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. */
-    public void stop(Duration grace) throws InterruptedException {
+    /**
+     * Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. Only the first call does.
+     *
+     * @return whether this call has seen all connectors end, so that none of them can touch a partition again
+     */
+    public boolean stop(Duration grace) throws InterruptedException {
+        if (stopping.getAndSet(true)) {
+            return false;
+        }
         CompletableFuture<?>[] idle =
                 connectors.stream().map(ConnectorPool::quiesce).toArray(CompletableFuture[]::new);
         if (!runtime.loop().await(CompletableFuture.allOf(idle), grace)) {
             log.info(
-                    "{}: stopping with unacknowledged messages; they are resent after the next start", settings.name());
+                    "{}: disconnecting with unacknowledged messages; they are resent on the next connection",
+                    settings.name());
         }
+        runtime.loop().close();
+        boolean ended = true;
         for (Connector connector : connectors) {
-            connector.loop().executeAndWait(connector::stop, grace);
-            connector.loop().close();
+            ended &= connector.loop().closeAfter(connector::stop, grace);
         }
+        return ended;
     }
 
     private static CompletableFuture<Void> quiesce(Connector connector) {
@@ -212,10 +226,10 @@ public final class ConnectorPool {
                 .orElseThrow();
     }
 
-    /** An error that a task of a connector has thrown; null if there is none. */
+    /** An error that a task of the pool has thrown; null if there is none. */
     public @Nullable Error error() {
-        return connectors.stream()
-                .map(connector -> connector.loop().error())
+        return Stream.concat(Stream.of(runtime.loop()), connectors.stream().map(Connector::loop))
+                .map(EventLoop::error)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);

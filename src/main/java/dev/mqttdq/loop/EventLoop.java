@@ -72,6 +72,21 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         executor.execute(() -> this.thread = Thread.currentThread());
     }
 
+    private EventLoop(EventLoop parent) {
+        name = parent.name;
+        nanoTime = parent.nanoTime;
+        executor = parent.executor;
+        waiter = parent.waiter;
+        logged = parent.logged;
+        shared = true;
+        executor.execute(() -> thread = Thread.currentThread());
+    }
+
+    /** A further loop on the same thread, for tasks that must end before those of this one. */
+    public EventLoop child() {
+        return new EventLoop(this);
+    }
+
     /** Runs a task soon; drops it when the loop is closed. */
     @Override
     public void execute(Runnable task) {
@@ -150,6 +165,15 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         } else {
             executor.shutdown();
         }
+    }
+
+    /**
+     * Runs a last task on a shared thread, and waits for it. Returns false after the timeout; otherwise no task of this
+     * loop runs afterwards.
+     */
+    public boolean closeAfter(Runnable last, Duration limit) throws InterruptedException {
+        boolean ran = executeAndWait(last, limit);
+        return executeAndWait(() -> closed = true, limit) && ran;
     }
 
     /** Reports the failure of a task, also of one whose exception a future has caught. */

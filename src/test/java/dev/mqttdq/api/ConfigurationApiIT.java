@@ -13,6 +13,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -116,6 +118,16 @@ class ConfigurationApiIT {
         assertThat(Files.readString(file)).isEqualTo(before);
     }
 
+    @ParameterizedTest
+    @CsvSource({"site/#,plant/#,\"site\"", "hush,rotated,''"})
+    void aDryRunNamesTheBridgeWhoseSourceWouldReconnect(String old, String edited, String names) throws Exception {
+        String enabled = FILE.replace("enable = false", "enable = true");
+        assertThat(put("", enabled).statusCode()).isEqualTo(200);
+
+        assertThat(put("?dry_run=true", enabled.replace(old, edited)).body())
+                .contains("\"rebuilt\":[\"site\"]", "\"source_reconnects\":[" + names + "]");
+    }
+
     @Test
     void writesAppliesAndKeepsThePreviousVersion() throws Exception {
         String changed = FILE.replace("hush", "\"******\"").replace("site/#", "site/+/state");
@@ -123,7 +135,8 @@ class ConfigurationApiIT {
         HttpResponse<String> response = put("", changed, "If-Match", tag);
 
         assertThat(response.statusCode()).isEqualTo(200);
-        assertThat(response.body()).contains("\"generation\":" + (generation + 1), "\"rebuilt\":[\"site\"]");
+        assertThat(response.body())
+                .contains("\"generation\":" + (generation + 1), "\"rebuilt\":[\"site\"]", "\"source_reconnects\":[]");
         assertThat(http.get(PluginApi.BASE + "/config").body()).contains("\"filter_topic\":\"site/+/state\"");
         assertThat(Files.readString(file)).contains("hush").doesNotContain("******");
         try (Stream<Path> versions = Files.list(directory)) {

@@ -14,8 +14,10 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -36,6 +38,9 @@ final class ConfigurationDocuments {
     private static final List<ServiceProperty> SERVICE = ServiceProperties.byKey().entrySet().stream()
             .map(setting -> ServiceProperty.of(setting.getKey(), setting.getValue()))
             .toList();
+
+    /** Sections whose changes can reconnect a bridge. */
+    private static final Set<String> SECTIONS_OF_BRIDGES = Set.of("bridges", "remotes", "local");
 
     /** Sections whose tables list only the differences from another section. */
     private static final Map<String, String> BASE_SECTIONS =
@@ -165,7 +170,10 @@ final class ConfigurationDocuments {
 
     private static String table(String marker) {
         String name = marker.split("/", 2)[0];
-        StringBuilder table = new StringBuilder("| Setting | Type | Default | Description |\n|---|---|---|---|\n");
+        StringBuilder table = new StringBuilder(
+                SECTIONS_OF_BRIDGES.contains(name)
+                        ? "| Setting | Type | Default | On reload | Description |\n|---|---|---|---|---|\n"
+                        : "| Setting | Type | Default | Description |\n|---|---|---|---|\n");
         if (name.equals("service")) {
             SERVICE.forEach(property -> table.append("| `mqtt-dq.%s` | %s | %s | %s |\n"
                     .formatted(
@@ -208,7 +216,24 @@ final class ConfigurationDocuments {
 
     private static String row(String section, String key, Setting setting) {
         String declared = setting.required() ? "**required**" : code(setting.byDefault());
-        return row(code(key), setting, V2_DEFAULTS.getOrDefault(section + "." + key, declared));
+        String cells = V2_DEFAULTS.getOrDefault(section + "." + key, declared);
+        if (SECTIONS_OF_BRIDGES.contains(section)) {
+            cells += " | " + onReload(section, setting);
+        }
+        return row(code(key), setting, cells);
+    }
+
+    /** A broker's settings have the effect of the bridge's setting that names the broker. */
+    private static String onReload(String section, Setting setting) {
+        if (section.equals("bridges")) {
+            return word(setting);
+        }
+        Map<String, Setting> ofBridge = sections().get("bridges").fields();
+        return word(ofBridge.get("remote")) + "; " + word(ofBridge.get("source")) + " if source";
+    }
+
+    private static String word(Setting setting) {
+        return setting.onReload().name().toLowerCase(Locale.ROOT);
     }
 
     private static String row(String name, Setting setting, String defaultCell) {

@@ -312,7 +312,7 @@ class DirectPublishingIT {
             assertThat(service.queues()
                             .send("PUT", "/plugin_api/emqx_bridge_mqtt_dq/config", changed)
                             .body())
-                    .contains("\"rebuilt\":[\"up\"]");
+                    .contains("\"rebuilt\":[\"up\"]", "\"source_reconnects\":[]");
             client.publish("sensors/1", "x", 1, 2);
             client.publish("devices/1", "x", 1, 3);
             assertThat(client.nextReply(MqttMessageType.PUBACK, 2)).isZero();

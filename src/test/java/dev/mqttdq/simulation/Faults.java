@@ -158,6 +158,10 @@ final class Faults {
             case RELOAD -> {
                 if (scenario.startsAtListener(changed) && random.nextBoolean()) {
                     rebuildDuringWrite(changed);
+                } else if (duration.toMillis() % 2 == 0) {
+                    // A further random draw would change the scenarios of the recorded seeds.
+                    scenario.editDestination(changed);
+                    hosts.of(changed).reload();
                 } else {
                     scenario.chooseAgain(changed);
                     hosts.of(changed).reload();

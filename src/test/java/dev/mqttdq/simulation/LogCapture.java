@@ -7,6 +7,7 @@ import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import dev.mqttdq.store.StorageException;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 import org.slf4j.Marker;
@@ -26,6 +27,9 @@ final class LogCapture extends TurboFilter implements AutoCloseable {
     private final Scheduler scheduler;
     private final Trace trace;
 
+    /** Receives the name of each bridge whose connectors are replaced, which no store or socket shows. */
+    Consumer<String> onOutboundReplaced = bridge -> {};
+
     LogCapture(Scheduler scheduler, Trace trace) {
         this.scheduler = scheduler;
         this.trace = trace;
@@ -41,6 +45,9 @@ final class LogCapture extends TurboFilter implements AutoCloseable {
         FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
         if (logger.getName().startsWith("dev.mqttdq")) {
             trace.log(line.getMessage());
+        }
+        if (format.endsWith("the source stays connected")) {
+            onOutboundReplaced.accept(arguments[0].toString());
         }
         Throwable cause = thrown == null ? line.getThrowable() : thrown;
         if (cause != null

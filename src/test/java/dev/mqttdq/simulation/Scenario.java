@@ -166,6 +166,7 @@ final class Scenario {
 
     private final Map<String, Configuration> configurations = new TreeMap<>();
     private String remote = "";
+    private int passwordVersion;
 
     /** @param direct whether the clients of the main host use its listener */
     Scenario(Random random, Path directory, boolean direct) {
@@ -337,6 +338,21 @@ final class Scenario {
         } while (!load(hostOf(route)));
     }
 
+    /** Changes only what the connectors of a bridge use. A bridge from the same remote must reconnect there. */
+    void editDestination(String route) {
+        if (route.equals(QUEUE) || !removed.isEmpty() || !disabled.isEmpty()) {
+            return;
+        }
+        passwordVersion++;
+        String before = reloadable.get(route);
+        Map<String, List<Object>> settings = new TreeMap<>(BRIDGE_SETTINGS);
+        settings.keySet().retainAll(DestinationEditScenariosTest.outboundSettings());
+        String kept = before.replaceAll(", (" + String.join("|", settings.keySet()) + ") = [^,]*", "");
+        do {
+            reloadable.put(route, kept + choose(settings));
+        } while (!load(hostOf(route)));
+    }
+
     /** The next reload leaves the route's backlog in former partitions. */
     void addPartition(String route) {
         reloadable.merge(
@@ -492,6 +508,7 @@ final class Scenario {
     private String derivedRemoteSettings() {
         int choice = Math.floorMod(remote.hashCode(), 6);
         return ", unsubscribe_delay = " + List.of("auto", "0", "20s").get(choice % 3)
+                + (remote.contains("username") && passwordVersion > 0 ? ", password = secret" + passwordVersion : "")
                 + (choice % 2 == 0 ? ", require_site_tags = false" : "")
                 + (remote.contains("profile") && choice < 3 ? ", profile_limits.max_inflight_qos2 = 10" : "");
     }

@@ -72,6 +72,7 @@ final class Simulation {
 
     Result run() {
         try (LogCapture logs = new LogCapture(scheduler, world.trace)) {
+            logs.onOutboundReplaced = this::outboundReplaced;
             try {
                 simulate();
             } finally {
@@ -89,6 +90,15 @@ final class Simulation {
                                     world.scenario,
                                     world.trace),
                     e);
+        }
+    }
+
+    private void outboundReplaced(String bridge) {
+        ledger.reach.occurred(Reach.Event.OUTBOUND_REPLACED);
+        for (String host : world.scenario.hosts()) {
+            if (world.scenario.bridgesOn(host).stream().anyMatch(bridge::startsWith)) {
+                ledger.bridgeStopped(host, bridge);
+            }
         }
     }
 

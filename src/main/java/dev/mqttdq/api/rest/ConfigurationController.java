@@ -16,6 +16,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.config.reload.ConfigurationWriter.Mode;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ApiError;
@@ -69,6 +70,7 @@ class ConfigurationController {
             Map<String, String> renamed,
             Collection<String> disabled,
             Collection<String> rebuilt,
+            Collection<String> sourceReconnects,
             Collection<String> reconfigured,
             boolean queues,
             List<String> removedSettings,
@@ -158,6 +160,7 @@ class ConfigurationController {
 
     private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected, Mode mode) {
         List<BridgeSnapshot> before = operations.bridges();
+        Configuration active = configurations.current().configuration();
         ConfigurationWriter.Change change =
                 dryRun ? writer.preview(text, expected, mode) : writer.write(text, expected, mode);
         ConfigurationDiff diff = change.diff();
@@ -170,7 +173,8 @@ class ConfigurationController {
                 diff.bridges(Kind.REMOVED),
                 change.renamed(),
                 diff.bridges(Kind.DISABLED),
-                diff.bridges(Kind.REBUILD),
+                diff.bridges(Kind.REBUILD, Kind.OUTBOUND_ONLY),
+                sourceReconnects(active, change),
                 diff.bridges(Kind.SENDING_ONLY),
                 diff.queues(),
                 change.removed(),
@@ -185,6 +189,19 @@ class ConfigurationController {
                                 change.notices().stream().map(Notice::text))
                         .flatMap(texts -> texts)
                         .toList()));
+    }
+
+    /** The rebuilt and renamed bridges that leave a broker for a moment. The listener holds messages meanwhile. */
+    private static List<String> sourceReconnects(Configuration active, ConfigurationWriter.Change change) {
+        return Stream.concat(change.diff().bridges(Kind.REBUILD).stream(), change.renamed().keySet().stream())
+                .filter(name -> {
+                    BridgeSettings before =
+                            active.bridges().get(change.renamed().getOrDefault(name, name));
+                    return before != null && before.enable() && !before.source().isListener();
+                })
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     /** The saved versions of the file, newest first. */

@@ -119,12 +119,16 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         return settings.restoreRetained() || !twoWay.names().isEmpty();
     }
 
-    /** Call it once a second. */
-    public void check(List<ConnectorSnapshot> connectors) {
+    /**
+     * Call it once a second.
+     *
+     * @param reconnects the total to the remote, including replacements of the connectors
+     */
+    public void check(List<ConnectorSnapshot> connectors, long reconnects) {
         findOpposite();
         IngressState source = ingress.state();
         long suspected = suspectedGaps.get();
-        RestoreSchedule.Totals totals = totals(source, connectors, suspected);
+        RestoreSchedule.Totals totals = totals(source, connectors, reconnects, suspected);
         boolean reconnected = totals.reconnects() != lastReconnects;
         if (reconnected || ingress.epoch().number() > lastEpoch) {
             lastEpoch = Math.max(lastEpoch, ingress.epoch().number());
@@ -149,7 +153,8 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         return checkedGaps == suspectedGaps.get() ? progress : Progress.UNKNOWN;
     }
 
-    private RestoreSchedule.Totals totals(IngressState source, List<ConnectorSnapshot> connectors, long suspected) {
+    private RestoreSchedule.Totals totals(
+            IngressState source, List<ConnectorSnapshot> connectors, long reconnects, long suspected) {
         long epoch = ingress.epoch().number();
         // One refused filter does not keep the others from being restored.
         boolean subscribed = source.presence() == Presence.STAYING
@@ -159,7 +164,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 subscribed,
                 connectors.stream().allMatch(ConnectorSnapshot::connected),
                 epoch == 0 ? 0 : epoch + suspected,
-                connectors.stream().mapToLong(ConnectorSnapshot::reconnects).sum(),
+                reconnects,
                 failedConnects.getAsLong(),
                 countPoisonMessages(connectors),
                 ingress.arrivals(),

@@ -2,7 +2,6 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.config.value.Live;
 import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Records;
 import jakarta.validation.constraints.Pattern;
@@ -28,7 +27,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param below the settings of each nested section
  * @param names the pattern for the names of its items
  * @param byDefault the default value, as it is written
- * @param live whether it is read for each message
+ * @param onReload what a bridge must do when it changes
  * @param quiet whether it is shown only if it differs from its default
  */
 public record Setting(
@@ -41,7 +40,7 @@ public record Setting(
         String byDefault,
         boolean required,
         boolean nullable,
-        boolean live,
+        ReloadEffect onReload,
         boolean quiet) {
 
     /** The structure of a setting's value. */
@@ -89,10 +88,10 @@ public record Setting(
             below = new Settings<>(component.getType());
         }
         boolean required = written == null && !nullable;
-        boolean live = constructed.isAnnotationPresent(Live.class);
+        ReloadEffect onReload = ReloadEffect.declaredBy(constructed);
         boolean quiet = constructed.isAnnotationPresent(Quiet.class);
         return new Setting(
-                List.of(component), key, form, value, below, names, byDefault, required, nullable, live, quiet);
+                List.of(component), key, form, value, below, names, byDefault, required, nullable, onReload, quiet);
     }
 
     /** This setting as a member of the enclosing record, which can supply a default for a required setting. */
@@ -111,7 +110,7 @@ public record Setting(
                 isSaid ? group.byDefault : byDefault,
                 required && !isSaid,
                 nullable,
-                live,
+                onReload,
                 quiet);
     }
 

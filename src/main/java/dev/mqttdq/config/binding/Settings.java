@@ -6,10 +6,12 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.value.Outbound;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.message.NearestName;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>each component is a setting, whose key is its name in snake case or {@code @Name}; a suffix of the key
  *       ({@code _s}, {@code _ms}) sets the unit;
  *   <li>without {@code @DefaultValue} it is required, unless it is {@code @Nullable};
- *   <li>{@code @Min}, {@code @Max} and {@code @Pattern} constrain it beyond its Java type ({@link SettingType}), and
- *       {@link Live} means that a change needs no reconnect;
+ *   <li>{@code @Min}, {@code @Max} and {@code @Pattern} constrain it beyond its Java type ({@link SettingType});
+ *   <li>{@link Live} and {@link Outbound} limit the {@link ReloadEffect} of a change;
  *   <li>a record is a group, whose key and a dot prefix the keys of its settings; a map has items by name, and a list
  *       of records has them by position; a broker is referenced by name;
  *   <li>{@code @param} describes it; the reference page is generated from that text.
@@ -166,9 +168,12 @@ public final class Settings<R> {
         return Boolean.FALSE.equals(values.get(key)) ? null : group.create(key, values);
     }
 
-    /** Whether two records differ only in settings that are read for each message. */
-    public boolean differLiveOnly(R one, R other) {
+    /** The most disruptive effect among the settings in which two records differ. */
+    public ReloadEffect effectOfChange(R before, R after) {
         return byKey.values().stream()
-                .allMatch(setting -> setting.live() || Objects.equals(setting.value(one), setting.value(other)));
+                .filter(setting -> !Objects.equals(setting.value(before), setting.value(after)))
+                .map(Setting::onReload)
+                .max(Comparator.naturalOrder())
+                .orElse(ReloadEffect.LIVE);
     }
 }

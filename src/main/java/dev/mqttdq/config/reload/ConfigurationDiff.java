@@ -32,6 +32,8 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         DISABLED("disabled"),
         /** Only settings that are read for each message differ, so the connections and the subscription stay. */
         SENDING_ONLY("reconfigured"),
+        /** Only the connections to the destination are replaced, so the subscription stays. */
+        OUTBOUND_ONLY("rebuilt"),
         /** The bridge has to be stopped and restarted. */
         REBUILD("rebuilt");
 
@@ -76,7 +78,15 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         if (now.equals(old)) {
             return null;
         }
-        return BRIDGE.differLiveOnly(old, now) ? Kind.SENDING_ONLY : Kind.REBUILD;
+        // The inbound flow stores each message with the stream ID of its batches.
+        if (old.batch().isEnabled() != now.batch().isEnabled()) {
+            return Kind.REBUILD;
+        }
+        return switch (BRIDGE.effectOfChange(old, now)) {
+            case LIVE -> Kind.SENDING_ONLY;
+            case OUTBOUND -> Kind.OUTBOUND_ONLY;
+            case REBUILD -> Kind.REBUILD;
+        };
     }
 
     public boolean isEmpty() {
@@ -96,10 +106,10 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
                         .collect(Collectors.joining(", "));
     }
 
-    /** The names of the bridges with this kind of change. */
-    public List<String> bridges(Kind kind) {
+    /** The names of the bridges with one of these kinds of change. */
+    public List<String> bridges(Kind... kinds) {
         return bridges.keySet().stream()
-                .filter(name -> bridges.get(name) == kind)
+                .filter(name -> List.of(kinds).contains(bridges.get(name)))
                 .toList();
     }
 }

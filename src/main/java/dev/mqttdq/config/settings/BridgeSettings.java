@@ -2,6 +2,7 @@ package dev.mqttdq.config.settings;
 
 import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.Live;
+import dev.mqttdq.config.value.Outbound;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
@@ -33,8 +34,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param clientidPrefix Client ID prefix, followed by the connection index. Must be unique per site. Empty selects the
  *     default.
  * @param keepalive MQTT keep-alive in seconds; 0 disables it. An MQTT 5 remote's Server Keep Alive overrides it.
- * @param poolSize Number of connections to the remote. Always 1 with {@code batch.topic} or the {@code azure-iot-hub}
- *     profile.
+ * @param poolSize Connections that send a backlog. With {@code connect_on_demand}, an idle bridge keeps one shared
+ *     connection. Always 1 with {@code batch.topic} or the {@code azure-iot-hub} profile.
  * @param connectOnDemand Whether the bridge keeps one connection while idle, and opens the others only for a backlog.
  * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple
  *     of {@code pool_size}.
@@ -84,15 +85,15 @@ public record BridgeSettings(
         @DefaultValue("true") boolean enable,
         @Nullable String renamedFrom,
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
-        BrokerSettings remote,
-        @DefaultValue("v4") ProtocolVersion protoVer,
-        @Quiet @DefaultValue("false") boolean protoFallback,
-        @DefaultValue("emqx-dq-<name>-") String clientidPrefix,
+        @Outbound BrokerSettings remote,
+        @Outbound @DefaultValue("v4") ProtocolVersion protoVer,
+        @Quiet @Outbound @DefaultValue("false") boolean protoFallback,
+        @Outbound @DefaultValue("emqx-dq-<name>-") String clientidPrefix,
 
-        @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
+        @Outbound @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
 
-        @DefaultValue("4") @Min(1) int poolSize,
+        @Outbound @DefaultValue("4") @Min(1) int poolSize,
         @DefaultValue("4") @Min(1) int bufferPoolSize,
         TopicFilters filterTopic,
         @Nullable TopicFilters excludeTopic,
@@ -102,15 +103,19 @@ public record BridgeSettings(
         @Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
         Duration enqueueTimeout,
 
-        @Auto @DefaultValue("32") @Min(1) @Max(65_535) int maxInflight,
-        @Quiet @DefaultValue("0") @Min(0) @Max(9) int priority,
-        @DefaultValue("clean") RemoteSession remoteSession,
-        @Quiet @DefaultValue("false") boolean connectOnDemand,
+        @Outbound @Auto @DefaultValue("32") @Min(1) @Max(65_535)
+        int maxInflight,
+
+        @Quiet @Outbound @DefaultValue("0") @Min(0) @Max(9) int priority,
+        @Outbound @DefaultValue("clean") RemoteSession remoteSession,
+        @Quiet @Outbound @DefaultValue("false") boolean connectOnDemand,
         @DefaultValue("false") boolean restoreRetained,
         @Live @DefaultValue("${qos}") QosRule remoteQos,
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
         @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
-        @Name("ack_timeout_s") @DefaultValue("30") @Min(1) Duration ackTimeout,
+
+        @Outbound @Name("ack_timeout_s") @DefaultValue("30") @Min(1)
+        Duration ackTimeout,
 
         @Quiet @Live @Name("hang_up_timeout_s") @DefaultValue("300") @Min(0)
         Duration hangUpTimeout,

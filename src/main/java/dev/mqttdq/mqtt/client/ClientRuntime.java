@@ -23,4 +23,9 @@ public record ClientRuntime(
     public ClientRuntime(EventLoop loop, Network network, InstantSource wallClock) {
         this(loop, network, wallClock, Lease.PERMANENT);
     }
+
+    /** The same, with a {@linkplain EventLoop#child child} of its loop. */
+    public ClientRuntime withChildLoop() {
+        return new ClientRuntime(loop.child(), network, wallClock, lease, systemClock);
+    }
 }

@@ -55,10 +55,21 @@ class ConfigurationDiffTest {
                 "clientid_prefix = x",
                 "keepalive_s = 10",
                 "pool_size = 2",
-                "buffer_pool_size = 8",
-                "filter_topic = \"b/#\"",
                 "max_inflight = 10",
                 "ack_timeout_s = 10",
+                "max_inflight = 10, remote_qos = 1",
+            })
+    void outboundSettingsKeepTheSource(String field) {
+        assertThat(between("", field)).isEqualTo(changed(Kind.OUTBOUND_ONLY));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "buffer_pool_size = 8",
+                "filter_topic = \"b/#\"",
+                "filter_topic = \"b/#\", max_inflight = 10",
+                "batch.topic = batches",
                 "queue.base_dir = other",
                 "queue.seg_bytes = 5MB",
                 "queue.sync = os",
@@ -74,7 +85,7 @@ class ConfigurationDiffTest {
 
         assertThat(ConfigurationDiff.between(
                         before, configuration("", "remotes.r1.password = p, remotes.r1.username = u")))
-                .isEqualTo(changed(Kind.REBUILD));
+                .isEqualTo(changed(Kind.OUTBOUND_ONLY));
         assertThat(ConfigurationDiff.between(before, configuration("", "remotes.unused.username = u")))
                 .satisfies(diff -> assertThat(diff.isEmpty()).isTrue());
         assertThat(ConfigurationDiff.between(before, configuration("", "local.keepalive_s = 1")))
@@ -150,7 +161,7 @@ class ConfigurationDiffTest {
         assertThat(ConfigurationDiff.between(before, configuration("", queues)))
                 .isEqualTo(new ConfigurationDiff(Map.of(), true));
         assertThat(ConfigurationDiff.between(configuration("", queues), configuration("max_inflight = 7", queues)))
-                .isEqualTo(changed(Kind.REBUILD));
+                .isEqualTo(changed(Kind.OUTBOUND_ONLY));
     }
 
     private static ConfigurationDiff changed(Kind kind) {

@@ -483,7 +483,7 @@ class ConfigurationWriterTest {
                 fixture.writer.preview(PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), Optional.empty());
 
         assertThat(change.generation()).isEqualTo(1);
-        assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.REBUILD));
+        assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.OUTBOUND_ONLY));
         assertThat(change.notices())
                 .extracting(Notice::text)
                 .satisfiesExactly(
