@@ -88,8 +88,13 @@ final class StrayPlaceholders {
                 : text;
         String unreserved = HOMIE_ATTRIBUTE.matcher(rest).replaceAll("/");
         return first(PLACEHOLDER, setting, text)
-                .or(() -> first(BARE_VARIABLE, setting, text))
+                .or(() -> first(BARE_VARIABLE, setting, withoutSecretFileName(setting, text)))
                 .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, unreserved));
+    }
+
+    /** A mounted secret is a file that is named like its variable. */
+    private static String withoutSecretFileName(Setting setting, String text) {
+        return setting.component().getType() == Path.class ? text.replaceFirst("/EMQXDQ_\\w+$", "/") : text;
     }
 
     private static Optional<String> first(Pattern form, Setting setting, String text) {

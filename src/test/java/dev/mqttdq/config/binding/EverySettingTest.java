@@ -187,6 +187,17 @@ class EverySettingTest {
     }
 
     @Test
+    void aSecretFileMayBeNamedLikeItsVariable() {
+        assertThat(places(place -> place.is(Path.class))).allSatisfy(place -> {
+            assertThat(StrayPlaceholders.in(place.setting, "/secrets/EMQXDQ_CLOUD_PASSWORD", false))
+                    .isEmpty();
+            assertThat(List.of("EMQXDQ_FILE", "EMQXDQ_DIR/ca.pem", "/secrets/$EMQXDQ_FILE"))
+                    .allMatch(path ->
+                            StrayPlaceholders.in(place.setting, path, false).isPresent());
+        });
+    }
+
+    @Test
     void aRefusalNamesItsRealCause() {
         assertFinding(place -> !place.setting.type().isList(), List.of("a"), "one value, not a list");
         assertThat(places(place ->
