@@ -53,6 +53,9 @@ public final class Phases {
         /** The listener closes, so that a slow HTTP request does not delay the failover of its consumers. */
         public static final int CONSUMERS = DISPATCH + 1;
 
+        /** A running read of the ConfigMap ends before Spring Cloud closes the Kubernetes client. */
+        public static final int CONFIG_MAP_WATCH = CONSUMERS + 1;
+
         private Shutdown() {}
     }
 }

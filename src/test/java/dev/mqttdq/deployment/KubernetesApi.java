@@ -14,6 +14,8 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.mockwebserver.Context;
@@ -27,6 +29,7 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -47,7 +50,7 @@ final class KubernetesApi implements AutoCloseable {
     private static final String KEY = "application.yaml";
 
     private final int port = Ports.free();
-    private final Dispatcher resources = new OneConfigMap();
+    private final OneConfigMap resources = new OneConfigMap();
     private @Nullable KubernetesMockServer server;
 
     KubernetesApi() {
@@ -85,6 +88,34 @@ final class KubernetesApi implements AutoCloseable {
             }
             resource.edit(map -> new ConfigMapBuilder(map).addToData(KEY, yaml).build());
         });
+    }
+
+    /** Creates or replaces the ConfigMap, without reading it. */
+    void replace(Map<String, String> data) {
+        ConfigMap map = new ConfigMapBuilder()
+                .withMetadata(named(CONFIG_MAP))
+                .withData(data)
+                .build();
+        use(client -> {
+            if (client.configMaps()
+                    .inNamespace(NAMESPACE)
+                    .withField("metadata.name", CONFIG_MAP)
+                    .list()
+                    .getItems()
+                    .isEmpty()) {
+                client.resource(map).create();
+            } else {
+                client.resource(map)
+                        .patch(
+                                PatchContext.of(PatchType.JSON_MERGE),
+                                client.getKubernetesSerialization().asJson(map));
+            }
+        });
+    }
+
+    /** A refresh reads the ConfigMap twice, so this lets its first read succeed and its second one fail. */
+    void failEverySecondRead(boolean fail) {
+        resources.failing = fail;
     }
 
     /** Takes the ConfigMap away. */
@@ -159,9 +190,17 @@ final class KubernetesApi implements AutoCloseable {
         private static final Pattern ALL =
                 Pattern.compile("GET .*/configmaps(\\?(?!.*fieldSelector=metadata\\.name%3D" + CONFIG_MAP + "\\b).*)?");
 
+        private final AtomicInteger reads = new AtomicInteger();
+        private volatile boolean failing;
+
         @Override
         public MockResponse dispatch(RecordedRequest request) {
             String line = request.getMethod() + " " + request.getPath();
+            boolean isRead = line.matches("GET .*/configmaps/" + CONFIG_MAP);
+            if (isRead && failing && reads.incrementAndGet() % 2 == 0) {
+                // The client does not retry this status.
+                return new MockResponse().setResponseCode(408);
+            }
             return ALL.matcher(line).matches() ? new MockResponse().setResponseCode(403) : super.dispatch(request);
         }
     }

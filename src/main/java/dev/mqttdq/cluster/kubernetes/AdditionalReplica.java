@@ -138,16 +138,26 @@ final class AdditionalReplica extends Replica {
         // During a rolling update the pod is ready while in standby, so a Service may send devices here.
         listener.setStandby(true);
         StatefulSetPod pod = context.pod();
-        boolean listed = pod.isListed(context.cluster());
-        String reason = listed
-                ? "waiting for " + pod.first() + " to use shared subscriptions"
-                : "this pod is not in mqtt-dq.cluster.peers and does not connect to the brokers."
-                        + " Scale with the Helm value replicaCount, not with kubectl scale";
+        // Read first, because the confirmation follows the change of the peer list.
+        boolean unconfirmed = context.configurations().isUnconfirmed();
+        if (pod.isListed(context.cluster())) {
+            standBy(Level.INFO, "waiting for " + pod.first() + " to use shared subscriptions");
+        } else if (unconfirmed) {
+            standBy(Level.INFO, "waiting for the current peer list from the Kubernetes API");
+        } else {
+            standBy(
+                    Level.ERROR,
+                    "this pod is not in mqtt-dq.cluster.peers and does not connect to the brokers."
+                            + " Scale with the Helm value replicaCount, not with kubectl scale");
+        }
+    }
+
+    private void standBy(Level level, String reason) {
         if (!reason.equals(standbyReason)) {
             standbyReason = reason;
             context.managers().forEach(manager -> manager.standBy(reason));
-            log.atLevel(listed ? Level.INFO : Level.ERROR).log("Standby: {}", reason);
-            if (!listed) {
+            log.atLevel(level).log("Standby: {}", reason);
+            if (level == Level.ERROR) {
                 context.events().warning("ReplicaNotConfigured", reason);
             }
         }

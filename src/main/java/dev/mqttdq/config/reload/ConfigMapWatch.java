@@ -5,6 +5,7 @@ import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
 import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.startup.Phases;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -28,7 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
@@ -43,6 +47,7 @@ final class ConfigMapWatch implements SmartLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigMapWatch.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_PENDING = 16;
     private static final RequestConfig NO_RETRIES =
             new RequestConfigBuilder().withRequestRetryBackoffLimit(0).build();
@@ -58,9 +63,10 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final EventLoop loop = new EventLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
 
-    private volatile @Nullable Watch watch;
     private volatile boolean running;
+    private @Nullable Watch watch;
     private boolean found;
+    private boolean propertySourcesRead;
     private @Nullable String loggedFailure;
     private String reportedResult = "";
     /** The last message of each Warning whose cause lasts, by reason. */
@@ -106,16 +112,23 @@ final class ConfigMapWatch implements SmartLifecycle {
     }
 
     private void synchronize() {
+        if (!running) {
+            return;
+        }
         List<ConfigMap> earlier = new ArrayList<>();
         notified.drainTo(earlier);
         try {
             ConfigMap current = client.configMaps().withName(name).get();
-            String failure = refreshPropertySources(current);
+            String failure = running ? refreshPropertySources(current) : "";
             if (!running) {
                 // An upgrade can change the ConfigMap and stop the pod at the same moment.
                 return;
             }
             if (versions != null) {
+                if (!failure.isEmpty() && propertySourcesRead) {
+                    // The new snapshot must not be mixed with the former version's other keys.
+                    throw new KubernetesClientException(failure);
+                }
                 applySnapshot(versions, current, earlier);
             }
             if (watch == null && running) {
@@ -123,10 +136,6 @@ final class ConfigMapWatch implements SmartLifecycle {
                 var selected = client.configMaps().withField("metadata.name", name);
                 String version = selected.list().getMetadata().getResourceVersion();
                 watch = selected.withResourceVersion(version).watch(new Notifications());
-                if (!running) {
-                    // It was stopped while the watch was opening.
-                    closeWatch();
-                }
             }
             logFailure(failure);
         } catch (KubernetesClientException e) {
@@ -144,6 +153,7 @@ final class ConfigMapWatch implements SmartLifecycle {
         if (refresher == null || (Objects.equals(current, refreshed) && ConfigMaps.areRead(environment))) {
             return "";
         }
+        propertySourcesRead |= ConfigMaps.areRead(environment);
         try {
             refresher.refresh();
         } catch (RuntimeException e) {
@@ -166,8 +176,10 @@ final class ConfigMapWatch implements SmartLifecycle {
         if (changed) {
             configurations.reload().join();
         }
+        known.confirm();
         reportResult();
-        if (current != null) {
+        // A reload can outlast the wait in stop(), and the client is closed by then.
+        if (current != null && running) {
             events.send(client, current.getMetadata());
         }
     }
@@ -226,18 +238,34 @@ final class ConfigMapWatch implements SmartLifecycle {
     }
 
     private void closeWatch() {
-        Watch open = watch;
-        watch = null;
-        if (open != null) {
-            open.close();
+        if (watch != null) {
+            watch.close();
+            watch = null;
         }
     }
 
+    /** The management context, a child, publishes this event too. */
+    @EventListener
+    @Order(Phases.Shutdown.CONFIG_MAP_WATCH)
+    void stopBeforeTheClientCloses(ContextClosedEvent event) {
+        if (running && event.getApplicationContext().getParent() == null) {
+            stop();
+        }
+    }
+
+    /** Waits for a running read. */
     @Override
     public void stop() {
         running = false;
-        closeWatch();
-        loop.close();
+        try {
+            if (!loop.executeAndWait(this::closeWatch, STOP_TIMEOUT)) {
+                log.info("The Kubernetes API has not returned ConfigMap {} yet; shutting down anyway", name);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            loop.close();
+        }
     }
 
     @Override

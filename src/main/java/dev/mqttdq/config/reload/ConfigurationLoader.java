@@ -194,7 +194,7 @@ public final class ConfigurationLoader {
 
     /** The configuration as it would be with this version of the ConfigMap. */
     Configuration load(ConfigMapSnapshot snapshot) {
-        MutablePropertySources sources = new MutablePropertySources(environment.getPropertySources());
+        MutablePropertySources sources = configMaps.withLastRead();
         install(snapshot, sources);
         return load(tree(snapshot), sources);
     }
@@ -215,7 +215,7 @@ public final class ConfigurationLoader {
     private Configuration load(Map<String, Object> tree, MutablePropertySources sources) {
         Findings findings = new Findings();
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
-        configMaps.check();
+        configMaps.check(sources);
         ServiceProperties.validate(sources, findings);
         Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
         SettingsReader reader = new SettingsReader(

@@ -221,6 +221,11 @@ public final class ConfigurationService
         return versions;
     }
 
+    /** Whether the ConfigMap may be newer than the configuration of the start, because it has not been read yet. */
+    public boolean isUnconfirmed() {
+        return loader.versions().filter(known -> !known.isConfirmed()).isPresent();
+    }
+
     /** The bean that this service fills. */
     public MqttDqProperties properties() {
         return properties;

@@ -30,6 +30,7 @@ public final class ConfigMapVersions {
     private ConfigMapSnapshot newest;
     private @Nullable ConfigMapSnapshot lastGood;
     private boolean apiReachable;
+    private boolean confirmed;
 
     private record Stored(ConfigMapSnapshot snapshot, List<String> outdated) {}
 
@@ -96,6 +97,20 @@ public final class ConfigMapVersions {
 
     public synchronized void apiUnreachable() {
         apiReachable = false;
+        confirmed = confirmed || newest.equals(ConfigMapSnapshot.ofMount(file));
+    }
+
+    /** Call once a {@link #fetched} version has been applied or rejected. */
+    public synchronized void confirm() {
+        confirmed = true;
+    }
+
+    /**
+     * Whether the API, or without it the mount, has confirmed a version since the start. Until then, a ConfigMap that
+     * has returned to an earlier content cannot be told from an outdated mount.
+     */
+    public synchronized boolean isConfirmed() {
+        return confirmed;
     }
 
     private ConfigMapSnapshot snapshot(Map<String, String> data) {

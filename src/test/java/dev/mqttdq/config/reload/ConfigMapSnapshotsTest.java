@@ -76,6 +76,41 @@ class ConfigMapSnapshotsTest {
         }
     }
 
+    @Test
+    void aMountThatReturnsToAnEarlierVersionLeavesTheStartUnconfirmedUntilTheApiResponds() throws IOException {
+        mount(version(1));
+        ConfigurationLoader before = loader();
+        try (ConfigurationService service = start(before)) {
+            before.versions().orElseThrow().fetched(version(2));
+            service.reload().join();
+        }
+
+        ConfigurationLoader loader = loader();
+        ConfigMapVersions versions = loader.versions().orElseThrow();
+        try (ConfigurationService service = start(loader)) {
+            versions.apiUnreachable();
+            assertVersion(service, 2);
+            assertThat(service.isUnconfirmed()).isTrue();
+
+            versions.fetched(version(1));
+            versions.confirm();
+            assertThat(service.isUnconfirmed()).isFalse();
+        }
+    }
+
+    @Test
+    void theMountConfirmsTheStartIfTheApiIsUnreachable() throws IOException {
+        mount(version(1));
+        ConfigurationLoader loader = loader();
+        try (ConfigurationService service = start(loader)) {
+            assertThat(service.isUnconfirmed()).isTrue();
+
+            loader.versions().orElseThrow().apiUnreachable();
+
+            assertThat(service.isUnconfirmed()).isFalse();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"mqtt-dq: [", "mqtt-dq.local.unknown: 1", "- a list"})
     void startsFromTheLastGoodVersionOnlyIfThereIsOne(String application) throws IOException {

@@ -9,6 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.cloud.kubernetes.commons.config.ConfigMapPropertySource;
 import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.PropertySourcesPropertyResolver;
 import org.springframework.core.env.StandardEnvironment;
 
 class ConfigMapsTest {
@@ -20,37 +21,53 @@ class ConfigMapsTest {
 
     @Test
     void aConfigMapThatNeverExistedIsNoError() {
-        assertThatCode(configMaps::check).doesNotThrowAnyException();
+        assertThatCode(this::check).doesNotThrowAnyException();
         assertThat(ConfigMaps.areRead(environment)).isFalse();
 
         say(Map.of());
-        assertThatCode(configMaps::check).doesNotThrowAnyException();
+        assertThatCode(this::check).doesNotThrowAnyException();
         assertThat(ConfigMaps.areRead(environment)).isTrue();
     }
 
     @Test
     void aDeletedConfigMapIsRejected() {
         say(Map.of("mqtt-dq.remotes.r.server", "one"));
-        configMaps.check();
+        check();
 
         say(Map.of());
-        assertThatThrownBy(configMaps::check)
+        assertThatThrownBy(this::check)
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("ConfigMap");
         environment.getPropertySources().replace(NAME, new CompositePropertySource(NAME));
-        assertThatThrownBy(configMaps::check).isInstanceOf(InvalidConfigurationException.class);
+        assertThatThrownBy(this::check).isInstanceOf(InvalidConfigurationException.class);
     }
 
     @Test
     void aRecreatedConfigMapIsReadAgain() {
         say(Map.of("mqtt-dq.remotes.r.server", "one"));
-        configMaps.check();
+        check();
         say(Map.of());
-        assertThatThrownBy(configMaps::check).isInstanceOf(InvalidConfigurationException.class);
+        assertThatThrownBy(this::check).isInstanceOf(InvalidConfigurationException.class);
 
         say(Map.of("mqtt-dq.remotes.r.server", "two"));
 
-        assertThatCode(configMaps::check).doesNotThrowAnyException();
+        assertThatCode(this::check).doesNotThrowAnyException();
+    }
+
+    @Test
+    void theLastContentReplacesAFailedRead() {
+        say(Map.of("mqtt-dq.remotes.r.server", "one"));
+        configMaps.withLastRead();
+
+        environment.getPropertySources().replace(NAME, new CompositePropertySource(NAME));
+
+        assertThat(new PropertySourcesPropertyResolver(configMaps.withLastRead())
+                        .getProperty("mqtt-dq.remotes.r.server"))
+                .isEqualTo("one");
+    }
+
+    private void check() {
+        configMaps.check(environment.getPropertySources());
     }
 
     /** What Spring Cloud makes of a ConfigMap with these properties. */
