@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.RequiresPrograms;
@@ -14,7 +15,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,18 +48,28 @@ class ChartMemoryIT {
     @ParameterizedTest
     @ValueSource(strings = {"local", "listener"})
     void burstsOfTheLargestMessagesFitTheMemoryLimit(String source) throws IOException {
-        int limitMib = Integer.parseInt(
-                at(container(), "resources", "limits", "memory").toString().replace("Mi", ""));
-        int budgetMib = (int) (new MemoryBudget(((long) limitMib << 20) * HEAP_PERCENT / 100).processBytes() >> 20);
+        assertThat(peakMib(source, 1, limitMib())).isLessThan(budgetMib());
+        assertThat(budgetMib()).isLessThan(limitMib());
+    }
 
-        assertThat(peakMib(source, limitMib)).isLessThan(budgetMib);
-        assertThat(budgetMib).isLessThan(limitMib);
+    @Test
+    void theyAlsoFitThroughManyBridgesWithTls() throws IOException {
+        assertThat(peakMib("secure", MESSAGES_PER_BURST, limitMib())).isLessThan(budgetMib());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"local", "listener"})
     void theyAlsoFitTheReleasedLimit(String source) throws IOException {
-        assertThat(peakMib(source, RELEASED_LIMIT_MIB)).isLessThan(RELEASED_LIMIT_MIB);
+        assertThat(peakMib(source, 1, RELEASED_LIMIT_MIB)).isLessThan(RELEASED_LIMIT_MIB);
+    }
+
+    private static int limitMib() throws IOException {
+        return Integer.parseInt(
+                at(container(), "resources", "limits", "memory").toString().replace("Mi", ""));
+    }
+
+    private static int budgetMib() throws IOException {
+        return (int) (new MemoryBudget(((long) limitMib() << 20) * HEAP_PERCENT / 100).processBytes() >> 20);
     }
 
     private static Object container() throws IOException {
@@ -69,37 +83,81 @@ class ChartMemoryIT {
                 0);
     }
 
-    private int peakMib(String source, int limitMib) throws IOException {
+    /**
+     * Spreads each burst over the bridges.
+     *
+     * @param source {@code local}, {@code listener}, or {@code secure} for the local broker with TLS on both sides
+     */
+    private int peakMib(String source, int bridges, int limitMib) throws IOException {
         int listener = Ports.free();
         Script.run("head -c $1 /dev/urandom >\"$2/payload\"", PAYLOAD_BYTES_PER_MIB * limitMib, directory);
-        try (Mosquitto local = Mosquitto.started();
-                Mosquitto cloud = Mosquitto.started();
+        CertificateAuthority authority = CertificateAuthority.create(directory, "brokers");
+        try (Mosquitto local = startBroker(authority);
+                Mosquitto cloud = startBroker(authority);
                 ServiceProcess service = serviceLike(container(), limitMib)
                         .config("""
                         defaults = v2
                         local.server = "%s"
-                        remotes.cloud.server = "%s"
-                        bridges.up { source = %s, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
+                        remotes.secure { %s }
+                        remotes.cloud { %s }
                         listener { address = "127.0.0.1", port = %d, allow_anonymous = true }
                         listener.rules = [{ allow = true, publish = true, topics = ["devices/#"] }]
-                        """.formatted(local.address(), cloud.address(), source, listener))
+                        %s
+                        """.formatted(
+                                        local.address(),
+                                        remote(local, true, authority),
+                                        remote(cloud, source.equals("secure"), authority),
+                                        listener,
+                                        bridges(source, bridges)))
                         .start()) {
-            service.awaitReady().status().awaitOk("up");
+            service.awaitReady();
+            IntStream.range(0, bridges).forEach(bridge -> service.status().awaitOk("up" + bridge));
 
             for (int burst = 1; burst <= BURSTS; burst++) {
                 Script.run(
-                        "seq $1 | xargs -P $1 -I % mosquitto_pub -h 127.0.0.1 -p $2 -q 1 -t devices/% -f \"$3/payload\"",
-                        MESSAGES_PER_BURST, source.equals("local") ? local.port() : listener, directory);
+                        "for i in $(seq $1); do echo devices/$((i % $4))/$i; done |"
+                                + " xargs -P $1 -I @ mosquitto_pub -h 127.0.0.1 -p $2 -q 1 -t @ -f \"$3/payload\"",
+                        MESSAGES_PER_BURST, source.equals("listener") ? listener : local.port(), directory, bridges);
                 int sent = burst * MESSAGES_PER_BURST;
                 await().atMost(Duration.ofMinutes(5))
-                        .until(() -> service.status().bridge("up").publish() >= sent);
+                        .pollInterval(Duration.ofSeconds(1))
+                        .until(() -> published(service, bridges) >= sent);
             }
 
             int peakMib = Integer.parseInt(
                     Script.run("awk '/VmHWM/ { printf \"%d\", $2 / 1024 }' /proc/$1/status", service.pid()));
-            System.out.printf("Peak RSS with source = %s: %d of %d MiB%n", source, peakMib, limitMib);
+            System.out.printf(
+                    "Peak RSS of %d bridges with source = %s: %d of %d MiB%n", bridges, source, peakMib, limitMib);
             return peakMib;
         }
+    }
+
+    private static Mosquitto startBroker(CertificateAuthority authority) {
+        Mosquitto broker = Mosquitto.builder().tls(authority.issue("127.0.0.1")).build();
+        broker.start();
+        return broker;
+    }
+
+    private static String remote(Mosquitto broker, boolean tls, CertificateAuthority authority) {
+        if (!tls) {
+            return "server = \"%s\"".formatted(broker.address());
+        }
+        return "server = \"127.0.0.1:%d\", ssl { enable = true, cacertfile = \"%s\" }"
+                .formatted(broker.tlsPort(), authority.certificate());
+    }
+
+    private static String bridges(String source, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(bridge -> """
+                        bridges.up%d { source = %s, remote = cloud, filter_topic = "devices/%d/#", remote_topic = "${topic}" }
+                        """.formatted(bridge, source, bridge))
+                .collect(Collectors.joining());
+    }
+
+    private static long published(ServiceProcess service, int bridges) {
+        return IntStream.range(0, bridges)
+                .mapToLong(bridge -> service.status().bridge("up" + bridge).publish())
+                .sum();
     }
 
     private ServiceProcess.Builder serviceLike(Object container, int limitMib) throws IOException {

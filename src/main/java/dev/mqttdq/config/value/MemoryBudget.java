@@ -21,7 +21,10 @@ public record MemoryBudget(long heapBytes) {
     /** Classes, compiled code and thread stacks, as measured on Java 17. */
     private static final long NATIVE_BYTES = 160 * MEGABYTE;
 
-    /** An estimate of the whole process with a full heap. Messages in both directions have a copy in direct buffers. */
+    /**
+     * An estimate of the whole process with a full heap, for any number of connections. Outgoing messages have a copy
+     * in direct buffers, and with TLS an encrypted one. Large incoming packets are collected on the heap.
+     */
     public long processBytes() {
         return heapBytes + 2 * bufferBytes() + NATIVE_BYTES;
     }

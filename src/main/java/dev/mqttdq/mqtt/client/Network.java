@@ -79,8 +79,10 @@ public final class Network implements AutoCloseable {
     private Network(Platform platform, TlsClients tls) {
         this.platform = platform;
         this.tls = tls;
+        // Separate from the loans of outgoing messages, so that a slow remote does not delay storing.
+        HeapShare largePackets = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 0);
         services = new BrokerConnection.Services(
-                platform, new TargetResolver(platform.blockingTasks(), tls), new ServerVersions());
+                platform, new TargetResolver(platform.blockingTasks(), tls), new ServerVersions(), largePackets);
     }
 
     TlsClients tls() {

@@ -8,6 +8,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.PublishExchange;
@@ -45,8 +46,13 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     private static final int SEND_NO_RETAINED = 2;
 
-    /** The services that all connections of the process share. */
-    public record Services(Platform platform, TargetResolver resolver, ServerVersions versions) {}
+    /**
+     * The services that all connections of the process share.
+     *
+     * @param largePackets lends the memory for large incoming packets
+     */
+    public record Services(
+            Platform platform, TargetResolver resolver, ServerVersions versions, HeapShare largePackets) {}
 
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
@@ -90,6 +96,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 broker,
                 platform,
                 budget,
+                services.largePackets,
                 this::arrived,
                 messages::released,
                 ignores -> observer.ignoresPings(this, ignores),

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.connection.TargetResolver.Target;
@@ -48,6 +49,7 @@ final class BrokerPipeline {
             BrokerSettings broker,
             Platform platform,
             ReceiveBudget budget,
+            HeapShare largePackets,
             Consumer<List<InboundPublish>> arrived,
             IntConsumer released,
             Consumer<Boolean> ignoresPings,
@@ -77,8 +79,11 @@ final class BrokerPipeline {
         ConnectionSettings settings = context.settings;
         BrokerSettings broker = context.broker;
 
+        outbound = new OutboundHandler(channel, settings.options().minBytesPerSecond());
+        inbound = new InboundHandler(
+                channel, outbound, context.budget, context.largePackets, context.arrived, context.released);
         boolean v5 = version == ProtocolVersion.V5;
-        MqttFrameDecoder frames = new MqttFrameDecoder(settings.maxPacketSize(), v5);
+        MqttFrameDecoder frames = new MqttFrameDecoder(settings.maxPacketSize(), v5, inbound);
         connect = new ConnectHandler(
                 channel,
                 broker,
@@ -86,8 +91,6 @@ final class BrokerPipeline {
                 settings.options().has(ConnectionOptions.Feature.DELAYED_CONNECT),
                 frames,
                 events);
-        outbound = new OutboundHandler(channel, settings.options().minBytesPerSecond());
-        inbound = new InboundHandler(channel, outbound, context.budget, context.arrived, context.released);
         keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, events::failed, context.ignoresPings);
 
         ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);

@@ -1,8 +1,11 @@
 package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.mqtt.PacketLoans;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -16,14 +19,16 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted or the
- * {@link ReadPacer} asks for a pause. Belongs to the connection's I/O thread.
+ * Passes incoming messages on in batches, and stops reading while the {@link ReceiveBudget} is exhausted, a
+ * large packet waits for its {@link PacketLoans loan}, or the {@link ReadPacer} asks for a pause. Belongs to the
+ * connection's I/O thread.
  */
-final class InboundHandler extends SimpleChannelInboundHandler<Object> {
+final class InboundHandler extends SimpleChannelInboundHandler<Object> implements MqttFrameDecoder.Memory {
 
     private final Channel channel;
     private final OutboundHandler outbound;
     private final ReceiveBudget budget;
+    private final PacketLoans loans;
     private final IntConsumer released;
     private final Arrivals arrivals;
     private final ReadPacer pacer = new ReadPacer();
@@ -36,6 +41,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
             Channel channel,
             OutboundHandler outbound,
             ReceiveBudget budget,
+            HeapShare largePackets,
             Consumer<List<InboundPublish>> listener,
             IntConsumer released) {
         this.released = released;
@@ -43,6 +49,8 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
         this.outbound = outbound;
         this.budget = budget;
         arrivals = new Arrivals(listener);
+        loans = new PacketLoans(largePackets, channel.eventLoop(), this::updateAutoRead);
+        channel.closeFuture().addListener(closed -> loans.close());
     }
 
     @Override
@@ -72,6 +80,18 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
             released.accept(Packets.packetId(message));
             outbound.reply(MqttMessageType.PUBCOMP, Packets.packetId(message));
         }
+    }
+
+    @Override
+    public boolean reserve(int bytes) {
+        boolean reserved = channel.isOpen() && (closing || (!isBudgetExhausted() && loans.reserve(bytes)));
+        updateAutoRead();
+        return reserved;
+    }
+
+    @Override
+    public void completed() {
+        loans.completed();
     }
 
     private void receive(InboundPublish publish) throws IOException {
@@ -130,11 +150,18 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> {
     }
 
     private void updateAutoRead() {
+        if (!isBudgetExhausted()) {
+            loans.stored();
+        }
         channel.config().setAutoRead(closing || (!paused && !appliesBackpressure()));
     }
 
-    /** Responses ahead of the first message are read even if the budget is exhausted. */
     boolean appliesBackpressure() {
+        return isBudgetExhausted() || loans.isWaiting();
+    }
+
+    /** Responses ahead of the first message are read even if the budget is full. */
+    private boolean isBudgetExhausted() {
         return budget.isShut() || (hasDelivered && budget.isFull());
     }
 

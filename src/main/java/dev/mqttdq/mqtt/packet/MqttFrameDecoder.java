@@ -5,6 +5,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish.Defect;
 import dev.mqttdq.mqtt.transport.Causes;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.CorruptedFrameException;
@@ -22,8 +23,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A PUBLISH that is too large or undecodable is skipped and emitted as an {@link InboundPublish} without content. It
  * has to be acknowledged: otherwise the broker would redeliver it for ever, ahead of all other messages.
+ *
+ * <p>A large PUBLISH waits for its {@link Memory}, and is then collected on the heap. The socket's direct buffer would
+ * grow to its size, and keep that size for as long as further packets follow.
  */
 public final class MqttFrameDecoder extends ByteToMessageDecoder {
+
+    /** The size above which a packet is large. */
+    public static final int LARGE_BYTES = 1 << 20;
+
+    /** Decides when a large packet is read. */
+    public interface Memory {
+
+        /** Whether the packet may be read now. If not, reading must pause; the next bytes repeat the request. */
+        boolean reserve(int bytes);
+
+        /** The packet of the last request is about to be passed on. */
+        void completed();
+    }
 
     private static final int LARGEST_OTHER = 128 * 1024;
     private static final int LENGTH_BYTES = 4;
@@ -31,15 +48,22 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
     private static final int LEGACY_CONNACK_BYTES = 4;
 
     private final long largestMessage;
+    private final Memory memory;
 
     private long passed;
     /** Bytes of a message that are still to be read past. */
     private long unwanted;
 
+    /** Whether the first incomplete packet has asked for memory. */
+    private boolean memoryRequested;
+    /** The part of that packet that has arrived; null until it has its memory. */
+    private @Nullable ByteBuf large;
+
     private final boolean v5;
 
     /** @param largestMessage the maximum size of a message; 0 if the connection receives none */
-    public MqttFrameDecoder(long largestMessage, boolean v5) {
+    public MqttFrameDecoder(long largestMessage, boolean v5, Memory memory) {
+        this.memory = memory;
         this.v5 = v5;
         this.largestMessage = largestMessage;
     }
@@ -51,7 +75,10 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-
+        if (large != null) {
+            collect(ctx, large, in, out);
+            return;
+        }
         if (unwanted > 0) {
             int some = (int) Math.min(unwanted, in.readableBytes());
             in.skipBytes(some);
@@ -90,6 +117,38 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
             out.add(in.readRetainedSlice(end - begin));
         } else if (defect != null) {
             skip(in, length, defect, out);
+        } else if (length > LARGE_BYTES) {
+            memoryRequested = true;
+            if (memory.reserve(length)) {
+                large = Unpooled.wrappedBuffer(new byte[length]).clear();
+                collect(ctx, large, in, out);
+            }
+            return;
+        }
+        if (memoryRequested) {
+            memoryRequested = false;
+            memory.completed();
+        }
+    }
+
+    private void collect(ChannelHandlerContext ctx, ByteBuf packet, ByteBuf in, List<Object> out) {
+        packet.writeBytes(in, Math.min(in.readableBytes(), packet.writableBytes()));
+        if (!packet.isWritable()) {
+            large = null;
+            decode(ctx, packet, out);
+            // The rest of a skipped packet is in this buffer, not in the stream.
+            unwanted = 0;
+            packet.release();
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+        if (memoryRequested && large == null) {
+            // Netty would read on until a packet is complete, even while reading is paused.
+            ctx.fireChannelReadComplete();
+        } else {
+            super.channelReadComplete(ctx);
         }
     }
 

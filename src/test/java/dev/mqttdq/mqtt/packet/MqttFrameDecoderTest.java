@@ -22,7 +22,7 @@ class MqttFrameDecoderTest {
     private static final String CONNACK = "20020000";
     private static final int LARGEST = 1_000;
 
-    private final MqttFrameDecoder packets = new MqttFrameDecoder(LARGEST, false);
+    private final MqttFrameDecoder packets = new MqttFrameDecoder(LARGEST, false, new UnlimitedMemory());
     private final EmbeddedChannel channel = new EmbeddedChannel(packets);
 
     @Test
@@ -111,7 +111,7 @@ class MqttFrameDecoderTest {
 
     @Test
     void refusesALargePacketOnAPublishingConnection() {
-        EmbeddedChannel publishing = new EmbeddedChannel(new MqttFrameDecoder(0, false));
+        EmbeddedChannel publishing = new EmbeddedChannel(new MqttFrameDecoder(0, false, new UnlimitedMemory()));
 
         assertThatThrownBy(() -> publishing.writeInbound(bytes(CONNACK + "30818008")))
                 .hasMessageContaining("131073");

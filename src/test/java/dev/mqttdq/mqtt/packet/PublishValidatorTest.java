@@ -21,7 +21,9 @@ class PublishValidatorTest {
     @Test
     void everyAcknowledgeablePublishIsDecodedOrSkipped() {
         EmbeddedChannel channel = new EmbeddedChannel(
-                new MqttFrameDecoder(1_000, true), new MqttDecoder(1_000, 23, false), MqttEncoder.INSTANCE);
+                new MqttFrameDecoder(1_000, true, new UnlimitedMemory()),
+                new MqttDecoder(1_000, 23, false),
+                MqttEncoder.INSTANCE);
         // The codec learns the protocol version from CONNECT.
         channel.writeOutbound(MqttMessageBuilders.connect()
                 .protocolVersion(MqttVersion.MQTT_5)
