@@ -2,6 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {ofBridge, state} from './concerns.js';
 import {DeviceAccess} from './devices.js';
+import {FirstHop} from './firsthop.js';
 import {bytes, count, distance, duration, some, words} from './format.js';
 import {waiting} from './history.js';
 import {LISTENER, LOCAL} from './draft.js';
@@ -29,6 +30,7 @@ export function BridgePage({name, bridge, active, track, act}) {
       <${Counters} bridge=${bridge} direct=${direct} />
       ${direct && settings && active && html`<${DeviceAccess} filters=${settings.bridge.filter_topic} settings=${active.queues.listener} />`}
       ${settings && html`<${SendTest} key=${`${name}-test`} name=${name} filters=${settings.bridge.filter_topic} />`}
+      ${!direct && html`<${FirstHop} key=${`${name}-first-hop`} name=${name} />`}
       <${Traffic} key=${`${name}-traffic`} name=${name} />
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)}
                    dead=${bridge.dead_letters} act=${act} />

@@ -2,7 +2,8 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {ofBridge, state} from './concerns.js';
 import {read} from './configuration.js';
-import {problemsOf, withItem} from './draft.js';
+import {LISTENER, problemsOf, withItem} from './draft.js';
+import {FirstHop} from './firsthop.js';
 import {Steps, topicFor, useTrial} from './trial.js';
 import {Trouble} from './troubles.js';
 
@@ -274,5 +275,6 @@ export function FirstMessage({name, bridge}) {
         ${result && html`<button disabled=${result.running} onClick=${run}>Send another</button>`}
         <a class="button primary" href=${`#/bridges/${name}`}>Go to ${name}</a>
       </div>
-    </section>`;
+    </section>
+    ${result && !result.running && bridge && bridge.source !== LISTENER && html`<div class="first"><${FirstHop} name=${name} open /></div>`}`;
 }
