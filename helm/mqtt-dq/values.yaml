@@ -356,6 +356,9 @@ tests:
   # Bridges to verify end to end, each with a source topic, such as {to-cloud: devices/verify}. Requires the login Secret.
   # The outcome "acknowledged, not verified" passes.
   verify: {}
+  # Bridges whose source broker must keep messages while mqtt-dq is down, each with an unused topic, such as
+  # {to-cloud: mqtt-dq/verify}. Publishes 2,600 messages for each. Requires the login Secret.
+  firstHop: {}
 
 # Annotations of the StatefulSet or Deployment.
 annotations: {}

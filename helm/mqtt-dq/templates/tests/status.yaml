@@ -13,6 +13,7 @@ metadata:
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
@@ -81,6 +82,16 @@ spec:
             fail "Cannot verify {{ urlquery $bridge }}: check that this bridge exists and forwards the topic"
           echo "$result"
           case $result in *'"outcome":"failed"'*) exit 1 ;; esac
+          {{- end }}
+          {{- range $bridge, $topic := .Values.tests.firstHop }}
+          [ -n "${login:-}" ] || fail "tests.firstHop requires the login Secret"
+          result=$({{ $wget }} -q -T 60 -O - --header "Authorization: Basic $login" --post-data '' \
+            "$API/bridges/{{ urlquery $bridge }}/verify?first_hop=true&timeout_s=45&topic={{ urlquery $topic }}") ||
+            fail "Cannot test the first hop of {{ urlquery $bridge }}: check that this bridge exists and that its source is a broker"
+          echo "$result"
+          case $result in *'"outcome":"failed"'*)
+            fail "The source broker of {{ urlquery $bridge }} may lose messages during a rollout: see the reason above, and docs/install/local-broker.md" ;;
+          esac
           {{- end }}
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext:

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
+import dev.mqttdq.testkit.RequiresPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -143,6 +144,16 @@ class ChartOptionsTest {
 
         assertThat(at(pod(resources), "volumes").toString())
                 .contains("secret={name=" + at(resources, "ExternalSecret/mqtt-dq", "spec", "target", "name") + ",");
+    }
+
+    @Test
+    @RequiresPrograms({"helm", "timeout"})
+    void helmTestProbesTheFirstHopOnlyOnRequest() throws IOException {
+        String render = "helm template mqtt-dq helm/mqtt-dq -s templates/tests/status.yaml --set \"$1\"";
+
+        assertThat(Script.run(render, "tests.verify.up=a")).doesNotContain("first_hop");
+        assertThat(Script.run(render, "tests.firstHop.up=a/b"))
+                .contains("/bridges/up/verify?first_hop=true&timeout_s=45&topic=a%2Fb");
     }
 
     private static String example(String name) throws IOException {

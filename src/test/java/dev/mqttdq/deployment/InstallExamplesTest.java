@@ -46,7 +46,10 @@ class InstallExamplesTest {
         assertThat(container.text()).contains("\ndocker push " + image + "\n");
         Object data = at(resources, "ConfigMap/mqtt-dq", "data");
         assertThat(at(data, "application.yaml")).isEqualTo("mqtt-dq:\n  defaults: v2\n");
-        assertValid("defaults = v2\n" + at(data, "bridges.conf"), Set.of("EMQXDQ_CLOUD_PASSWORD"));
+        // The page explains the one warning, about the example broker's lack of TLS.
+        assertValid(
+                "defaults = v2\nlocal.ssl.enable = true\n" + at(data, "bridges.conf"),
+                Set.of("EMQXDQ_CLOUD_PASSWORD", "EMQXDQ_LOCAL_PASSWORD"));
     }
 
     @Test
@@ -105,6 +108,21 @@ class InstallExamplesTest {
 
         assertThat(Files.readString(Path.of("packaging/compose/mosquitto.conf")))
                 .endsWith(recommended.replace(" 127.0.0.1", "").replace("/var/lib/mosquitto/", "/mosquitto/data/"));
+    }
+
+    @Test
+    void theExampleMosquittoHasTheManualsSettingsAndALogin() throws IOException {
+        String recommended = ManualPage.read(Path.of("docs/install/local-broker.md"))
+                .blocks("conf")
+                .get(0);
+
+        Object resources = Manifest.parse(Files.readString(Path.of("helm/mqtt-dq/examples/mosquitto.yaml")));
+
+        assertThat(at(resources, "ConfigMap/mosquitto", "data", "mosquitto.conf"))
+                .isEqualTo(recommended
+                        .replace(" 127.0.0.1", "")
+                        .replace("allow_anonymous true", "password_file /tmp/passwords")
+                        .replace("/var/lib/mosquitto/", "/mosquitto/data/"));
     }
 
     @Test

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
     "kubectl",
     "helm",
     "mosquitto",
+    "mosquitto_passwd",
     "mosquitto_sub",
     "unshare",
     "nsenter",
@@ -260,7 +261,7 @@ class KubernetesIT {
         String storePasswords = site.documented("Device commands");
         try (Traffic traffic = new Traffic()) {
             Shell.run("mosquitto_passwd -c -b devices.passwd pump-3 secret");
-            Shell.runFailing("CLOUD_PASSWORD=unused\n"
+            Shell.runFailing(Site.PASSWORDS
                     + site.documented("Install")
                             .replace("helm install", storePasswords.replace("=passwords=", "=") + "helm install"));
             assertThat(site.log("test")).contains("applied only a part");
@@ -495,6 +496,7 @@ class KubernetesIT {
             site.awaitHealthy(3);
             traffic.assertNothingLost();
             traffic.assertQueueComplete(site.pod(0), site.queue);
+            assertThat(site.log("2")).doesNotContain("not with kubectl scale");
         }
     }
 

@@ -23,6 +23,9 @@ final class Site {
     /** A queue that pod 2 owns in a cluster of three. */
     final String queue;
 
+    /** The variables that the manual asks the user to set, with a local broker that ignores its password. */
+    static final String PASSWORDS = "EMQXDQ_CLOUD_PASSWORD=" + Traffic.PASSWORD + " EMQXDQ_LOCAL_PASSWORD=unused\n";
+
     private final Kubelet kubelet;
     private final String namespace;
     private String credentials = "";
@@ -71,8 +74,7 @@ final class Site {
     }
 
     void install(Path chart) {
-        Shell.run("CLOUD_PASSWORD=" + Traffic.PASSWORD + "\n"
-                + documented("Install").replace("helm/mqtt-dq", "'" + chart + "'"));
+        Shell.run(PASSWORDS + documented("Install").replace("helm/mqtt-dq", "'" + chart + "'"));
         readCredentials();
     }
 
