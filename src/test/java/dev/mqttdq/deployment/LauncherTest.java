@@ -47,6 +47,8 @@ class LauncherTest {
                 #!/bin/sh
                 case "$*" in
                   -Xinternalversion) echo %s ;;
+                  *-client*Inline* | *Inline*-client*) echo "Unrecognized VM option"; exit 1 ;;
+                  *" -version") ;;
                   *extract*) for last; do :; done; /bin/mkdir "$last" ;;
                   *ClassDataArchive) %s ;;
                   *) echo "LC_ALL=$LC_ALL java $*"
@@ -149,6 +151,19 @@ class LauncherTest {
         assertThat(thresholds).isNotEmpty();
         assertThat(launch(Map.of("JAVA_OPTIONS", "-Xmx1g")))
                 .containsSubsequence(String.join(" ", thresholds), "-Xmx1g");
+    }
+
+    /** Like Debian's Client VM, the stand-in then refuses the options of the optimizing compiler. */
+    @Test
+    void startsAJavaWithoutTheOptimizingCompiler() throws IOException {
+        assertThat(launch(Map.of("JAVA_OPTIONS", "-client"))).contains("-jar").doesNotContain("Inline");
+    }
+
+    @Test
+    void leavesAMistypedOptionForJavaToRefuse() throws IOException {
+        assertThat(launch(Map.of("JAVA_OPTIONS", "-client -XX:+Mistyped")))
+                .contains("-XX:+Mistyped")
+                .doesNotContain("IgnoreUnrecognized");
     }
 
     @Test
