@@ -23,6 +23,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
@@ -160,7 +161,11 @@ public record TlsMaterial(
         }
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         factory.init(store);
-        return factory.getTrustManagers();
+        TrustManager[] managers = factory.getTrustManagers();
+        if (managers[0] instanceof X509ExtendedTrustManager verifying) {
+            return new TrustManager[] {new IssuerNamingTrustManager(verifying)};
+        }
+        return managers;
     }
 
     private static List<X509Certificate> listedAuthorities(SslSettings ssl) throws IOException {

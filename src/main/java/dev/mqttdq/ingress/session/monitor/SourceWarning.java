@@ -28,6 +28,6 @@ public record SourceWarning(String kind, String message, String advice, boolean 
     /** @param section of the broker whose certificate no trusted CA has signed */
     public static String certificateAdvice(String section) {
         return "The broker's certificate is not trusted: set " + section
-                + ".ssl.cacertfile to the certificate of the CA that issued it";
+                + ".ssl.cacertfile to the certificate of the CA that issued it, and have the broker send any intermediate certificates";
     }
 }
