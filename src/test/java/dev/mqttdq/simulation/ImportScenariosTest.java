@@ -6,10 +6,12 @@ import dev.mqttdq.cli.mosquitto.MosquittoImport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The first start of an imported mosquitto bridge, in virtual time. */
 class ImportScenariosTest {
@@ -66,6 +68,49 @@ class ImportScenariosTest {
 
             assertThat(site.cloud.values("#")).containsExactly("reading");
             assertThat(site.local.values("down/#")).hasSize(remoteHasV5 ? 0 : 1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "topic # both 1",
+                "topic # both 2",
+                "topic # both 1;bridge_protocol_version mqttv311",
+                "topic # both 1;bridge_protocol_version mqttv311;try_private false",
+                "topic # out 1;topic cmd/# in 1",
+                "topic # out 1;topic cmd/# in 1;remote_clientid site",
+                "topic # both 2;topic # out 1 x/ y/"
+            })
+    void bidirectionalLinesWorkWithoutMqtt5(String lines, @TempDir Path directory) throws IOException {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.cloud.supportsV5 = false;
+            site.start(imported(directory, lines));
+
+            site.cloud.publish("cmd/lamp", "command");
+            site.local.publish("state/lamp", "reading");
+            site.run();
+
+            assertThat(site.local.values("cmd/#")).containsExactly("command");
+            assertThat(site.cloud.values("#")).containsExactly("command", "reading");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "1, false", "2, true", "2, false"})
+    void aRetainedChangeDuringAnOutageSurvivesWithoutMqtt5(int qos, boolean atRemote, @TempDir Path directory)
+            throws IOException {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.cloud.supportsV5 = false;
+            site.start(imported(directory, "topic state/# both " + qos));
+            site.local.retain(1, "state/a", "old");
+            site.run();
+
+            site.duringOutage(() -> (atRemote ? site.cloud : site.local).retain(1, "state/a", "new"));
+
+            assertThat(List.of(site.local, site.cloud))
+                    .extracting(broker -> broker.model.retained.get("state/a").text())
+                    .containsExactly("new", "new");
         }
     }
 

@@ -142,7 +142,7 @@ final class ConnectionConverter {
                     clientid avoids that, if its limits are acceptable.""");
         }
         // Shared connections cannot fall back to MQTT 3.1.1.
-        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1 && (bidirectional || !remoteEchoes);
+        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1 && !remoteEchoes;
         if (shared) {
             remote.put("connections", 1);
         }
@@ -158,21 +158,24 @@ final class ConnectionConverter {
 
     /** mosquitto never returns a message over the connection that brought it. The bridges' site does the same. */
     private void convertEchoPrevention() {
+        if (!anyPair(TopicRule::feeds)) {
+            return;
+        }
+        remote.put("require_site_tags", false);
         if (bidirectional) {
             remote.comment("""
                     WARNING: some topics are bridged in both directions. Remove this connection from mosquitto and restart it
                     BEFORE you start mqtt-dq, or messages will loop endlessly. The site setting stops echoes, and needs MQTT 5
-                    on both brokers. See docs/migration/from-mosquitto.md#switch-over""");
-        } else if (anyPair(TopicRule::feeds)) {
-            remote.put("require_site_tags", false);
+                    on the local broker. See docs/migration/from-mosquitto.md#switch-over""");
+        } else {
             remote.comment("""
                     WARNING: one topic line matches the output of another. Remove this connection from mosquitto and restart it
                     BEFORE you start mqtt-dq, or each will send the other's messages back. The site setting stops echoes, and
                     needs MQTT 5 on the local broker. See docs/migration/from-mosquitto.md#switch-over""");
-            if (remoteEchoes) {
-                remote.comment(
-                        "WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic.");
-            }
+        }
+        if (remoteEchoes) {
+            remote.comment(
+                    "WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic.");
         }
     }
 
@@ -336,10 +339,8 @@ final class ConnectionConverter {
      * mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that.
      */
     private void convertOlderSubscriberVersion(Directive option) {
-        if (bidirectional) {
-            remote.put("proto_ver", "v5");
-            remote.comment(option.describe("WARNING: bidirectional topics need MQTT 5"));
-        } else if (connection.last("try_private").map(Directive::isTrue).orElse(true)) {
+        if (bidirectional
+                || connection.last("try_private").map(Directive::isTrue).orElse(true)) {
             remote.put("proto_ver", "auto");
             remote.comment(option.describe(
                     "WARNING: MQTT 5 is tried first; without it, incoming messages lose their retain flag"));
@@ -361,7 +362,7 @@ final class ConnectionConverter {
                             : use("bridge_protocol_version")
                                     .map(ConnectionConverter::version)
                                     .orElse("v4"));
-            if (remoteEchoes && !bidirectional) {
+            if (remoteEchoes) {
                 bridge.put("proto_fallback", true);
             }
             convertWindow(bridge);
