@@ -171,22 +171,28 @@ final class FirstHopProbe {
             int kept = subscriber.count();
             results.add(new Kept(qos.value(), count, kept));
             if (kept < count) {
-                problems.add(String.format(
-                        Locale.ROOT,
-                        "The broker kept %d of %d QoS %d messages. %s",
-                        kept,
-                        count,
-                        qos.value(),
-                        remedy(qos, kept)));
+                reportLoss(qos, count, kept);
             }
             subscriber.goOffline();
         }
     }
 
-    private String remedy(Qos qos, int kept) {
-        return kept == 0 && qos.atMost(source.subscribeQos()) == Qos.AT_MOST_ONCE
-                ? "Set queue_qos0_messages true (mosquitto) or mqtt.mqueue_store_qos0 = true (EMQX), or use only QoS 1 and 2"
-                : "Raise max_queued_messages (mosquitto), or raise mqtt.max_mqueue_len and set force_shutdown.enable = false (EMQX)";
+    private void reportLoss(Qos qos, int count, int kept) {
+        String remedy;
+        if (kept > 0) {
+            remedy =
+                    "Raise max_queued_messages (mosquitto), or raise mqtt.max_mqueue_len and set force_shutdown.enable = false (EMQX)";
+        } else if (qos.atMost(source.subscribeQos()) == Qos.AT_MOST_ONCE) {
+            remedy =
+                    "Set queue_qos0_messages true (mosquitto) or mqtt.mqueue_store_qos0 = true (EMQX), or use only QoS 1 and 2";
+        } else {
+            // That explains the loss of the QoS 0 messages too, whatever the broker's setting for them.
+            problems.clear();
+            remedy = "It keeps the session, but queues nothing for it. With mosquitto, set per_listener_settings false."
+                    + " Check that the ACL lets this account read while it is disconnected";
+        }
+        problems.add(String.format(
+                Locale.ROOT, "The broker kept %d of %d QoS %d messages. %s", kept, count, qos.value(), remedy));
     }
 
     private void publish(Qos qos, int count) throws IOException {

@@ -124,6 +124,45 @@ class FirstHopScenariosTest {
         assertThat(attempts).hasValueBetween(10, 20);
     }
 
+    /** The edit rebuilds the bridge, so the refusal and the login belong to different connections. */
+    @Test
+    void aSessionThatResumesAfterRefusedCredentialsWarnsOfPossibleLoss() {
+        site.start(UP + "local { username = dq, password = old }");
+        BrokerPolicy refusing = refuseCredentials();
+
+        site.local.model.policies.remove(refusing);
+        site.reload(UP + "local { username = dq, password = new }");
+
+        assertThat(site.bridge("up").statusReason())
+                .startsWith("Possible message loss at the source")
+                .contains("refused the credentials");
+    }
+
+    @Test
+    void aLaterReconnectDoesNotRepeatThatWarning() {
+        site.start(UP);
+        site.local.model.policies.remove(refuseCredentials());
+        site.run(Duration.ofMinutes(6));
+
+        site.loopback.cut();
+        site.run(Duration.ofSeconds(5));
+
+        assertThat(site.bridge("up").statusReason()).isNull();
+    }
+
+    private BrokerPolicy refuseCredentials() {
+        BrokerPolicy refusing = new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                return Verdict.reject(0x87);
+            }
+        };
+        site.local.model.policies.add(refusing);
+        site.loopback.cut();
+        site.run(Duration.ofSeconds(20));
+        return refusing;
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void aRestartNeitherLosesNorRepeatsWhatTheBrokerHasSent(int qos) {

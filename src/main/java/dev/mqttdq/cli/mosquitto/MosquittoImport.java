@@ -23,6 +23,10 @@ public final class MosquittoImport {
                     + " listener.port, listener.ssl (certfile, keyfile, cacertfile, crlfile), listener.allow_anonymous,"
                     + " listener.password_file for password_file, and listener.rules for acl_file; see docs/bridges/securing-devices.md";
 
+    private static final String PER_LISTENER_WARNING =
+            "WARNING: mosquitto 2.0.20 then queues nothing while mqtt-dq is stopped, and those messages are lost unnoticed;"
+                    + " set it to false, or test your version with 'mqtt-dq verify --first-hop'";
+
     private MosquittoImport() {}
 
     /**
@@ -76,11 +80,10 @@ public final class MosquittoImport {
                                         "WARNING: mosquitto's own bridge is exempt from these rules; allow the bridged topics for mqtt-dq")));
         boolean hasUser = copyCredential(config, "username", local);
         copyCredential(config, "password", local);
-        boolean perListener = config.global()
-                .last("per_listener_settings")
-                .filter(Directive::isTrue)
-                .isPresent();
-        boolean anonymous = listener.filter(any -> perListener)
+        Optional<Directive> perListener =
+                config.global().last("per_listener_settings").filter(Directive::isTrue);
+        perListener.ifPresent(option -> local.comment(option.describe(PER_LISTENER_WARNING)));
+        boolean anonymous = listener.filter(any -> perListener.isPresent())
                 .orElse(config.global())
                 .last("allow_anonymous")
                 .map(Directive::isTrue)

@@ -342,6 +342,7 @@ class MosquittoImportTest {
             topic a out;remote_username u # site        | WARNING: quotes and comments
             topic a out 1 "" ${node}/                   | WARNING: mosquitto uses this text literally
             topic a out;acl_file acl                    | acl_file acl: WARNING
+            per_listener_settings true;topic a out      | per_listener_settings true: WARNING
             topic a out;listener 1900;mount_point site/ | mount_point site/: WARNING
             topic a out;listener 1900;max_qos 0         | max_qos 0: WARNING
             """)

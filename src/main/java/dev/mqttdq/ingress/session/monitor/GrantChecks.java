@@ -57,6 +57,14 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                             + " EMQX also destroys a session with a long backlog, unless force_shutdown.enable = false. Keep "
                             + source.key() + ".session_expiry_s and the broker's own limit above the longest outage");
         }
+        if (monitor.recordLogin() && connack.sessionPresent()) {
+            monitor.warn(
+                    Kind.RESUMED_AFTER_REFUSAL,
+                    true,
+                    "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto does with an acl_file"
+                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
+                    "To change a password without loss, switch to a second account while both are valid");
+        }
         Duration expiry = connack.features().sessionExpiry();
         if (expiry != null && expiry.compareTo(source.sessionExpiry()) < 0) {
             monitor.warn(
@@ -116,6 +124,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         String section = subscription.source().key();
         String cause = String.valueOf(reason.getMessage());
         if (reason.refusesCredentials()) {
+            monitor.recordRefusal();
             monitor.cannotConnect(Kind.CREDENTIALS_REFUSED, cause, SourceWarning.credentialsAdvice(section));
         } else if (reason.isUntrustedCertificate()) {
             monitor.cannotConnect(Kind.CERTIFICATE_UNTRUSTED, cause, SourceWarning.certificateAdvice(section));

@@ -38,6 +38,7 @@ public final class SourceMonitor {
         BROKER_DROPS(true),
         BROKER_QUEUE_FULL(true),
         MESSAGE_DISCARDED(true),
+        RESUMED_AFTER_REFUSAL(true),
         PUBLISHERS_BLOCKED(false),
         CLIENT_REFUSED(false),
         BATCH_LOST(true),
@@ -82,6 +83,9 @@ public final class SourceMonitor {
 
     /** Sessions that were lost before that was known. */
     private long sessionsInDoubt;
+
+    /** Whether the source has refused the credentials since the last connection. It outlasts a rebuild. */
+    private boolean credentialsRefused;
 
     private long sessionsLost;
     private long brokerDrops;
@@ -154,6 +158,17 @@ public final class SourceMonitor {
                             + " seems to be a shared subscription instead of a queue",
                     "Set mq.enable = true at EMQX, and use the form $queue/<name>/<filter>");
         }
+    }
+
+    synchronized void recordRefusal() {
+        credentialsRefused = true;
+    }
+
+    /** Returns whether the source had refused the credentials before this connection. */
+    synchronized boolean recordLogin() {
+        boolean afterRefusal = credentialsRefused;
+        credentialsRefused = false;
+        return afterRefusal;
     }
 
     synchronized void countLostSession() {
