@@ -102,7 +102,7 @@ public final class EmulatedLink implements AutoCloseable {
         run(() -> chunks.add(new Chunk(new byte[0], 0)), () -> {
             byte[] buffer = new byte[(int) Math.max(256, bytesPerSecond / 500)];
             for (int count = from.getInputStream().read(buffer);
-                    count > 0;
+                    count > 0 && sockets.contains(from);
                     count = from.getInputStream().read(buffer)) {
                 long sent = wire.transmit(count);
                 chunks.add(new Chunk(Arrays.copyOf(buffer, count), sent + delayNanos));
@@ -134,8 +134,11 @@ public final class EmulatedLink implements AutoCloseable {
     public synchronized void cut() throws IOException {
         uplink.clear();
         downlink.clear();
-        for (Socket socket : List.copyOf(sockets)) {
-            sockets.remove(socket);
+        // All stop forwarding before the first closes. OpenSSL answers a close with a fatal alert, and a client that
+        // receives one must discard its TLS session.
+        List<Socket> open = List.copyOf(sockets);
+        sockets.clear();
+        for (Socket socket : open) {
             socket.close();
         }
     }
