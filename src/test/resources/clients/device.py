@@ -3,6 +3,7 @@
 usage: device.py PORT NAME VERSION SESSION FILTER...
 SESSION is "clean", "random" (clean, with a new client ID at each wake) or "persistent" (subscribes once).
 """
+import contextlib
 import os
 import select
 import socket
@@ -16,6 +17,7 @@ from paho.mqtt.properties import Properties
 port, name, version, session, *filters = sys.argv[1:]
 clients = []
 greetings = []
+announces = False
 
 
 def say(line):
@@ -27,6 +29,8 @@ def on_connect(client, data, flags, reason, properties):
         say("listening")
     elif not reason.is_failure:
         client.user_data_set([client.subscribe(f"devices/{name}/{end}", 1)[1] for end in filters])
+    if announces:
+        client.publish(f"devices/{name}/state", "online", 1, retain=True)
     while greetings:
         publish(*greetings.pop())
 
@@ -42,7 +46,9 @@ def on_message(client, data, message):
     command = message.payload.decode().strip()
     say(f"ran {command}")
     if command == "crash":
-        client.socket().shutdown(socket.SHUT_RDWR)
+        # A second such command may have been read before the first closed the connection.
+        with contextlib.suppress(OSError):
+            client.socket().shutdown(socket.SHUT_RDWR)
 
 
 def new_client():
@@ -56,7 +62,10 @@ def new_client():
     else:
         client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, client_id, clean_session=clean)
     client.username_pw_set(name, "secret")
-    client.will_set(f"devices/{name}/status", "offline", 1)
+    if announces:
+        client.will_set(f"devices/{name}/state", "offline", 1, retain=True)
+    else:
+        client.will_set(f"devices/{name}/status", "offline", 1)
     client.reconnect_delay_set(1, 1)
     client.connect_async("127.0.0.1", int(port), 600, **options)
     clients.append(client)
@@ -73,6 +82,29 @@ def wake():
 
 def publish(end, payload, qos=1):
     clients[-1].publish(f"devices/{name}/{end}", payload, qos)
+
+
+def expiring(seconds, end, payload):
+    properties = Properties(PacketTypes.PUBLISH)
+    properties.MessageExpiryInterval = int(seconds)
+    clients[-1].publish(f"devices/{name}/{end}", payload, 1, properties=properties)
+
+
+def announce():
+    """From the next connect on, it retains "online" at each connect, and "offline" as its will."""
+    global announces
+    announces = True
+
+
+def restart():
+    """Closes the connection without DISCONNECT, and returns as a new client."""
+    old = clients[-1]
+    # loop_stop would wait for the acknowledgement of its last message.
+    old.on_connect = None
+    old.reconnect_delay_set(3600, 3600)
+    if old.is_connected():
+        old.socket().shutdown(socket.SHUT_RDWR)
+    wake()
 
 
 def greet(end, payload):
@@ -121,7 +153,10 @@ def disconnect():
     clients[-1].loop_stop()
 
 
-actions = {action.__name__: action for action in (wake, publish, greet, visit, dash, sleep, disconnect)}
+actions = {
+    action.__name__: action
+    for action in (wake, publish, expiring, announce, restart, greet, visit, dash, sleep, disconnect)
+}
 for instruction in sys.stdin:
     action, *arguments = instruction.split()
     actions[action](*arguments)

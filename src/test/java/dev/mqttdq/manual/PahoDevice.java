@@ -49,7 +49,11 @@ final class PahoDevice implements AutoCloseable {
     }
 
     void awaitEvent(String event, int times) {
-        await().atMost(Duration.ofMinutes(2))
+        awaitEvent(event, times, Duration.ofMinutes(2));
+    }
+
+    void awaitEvent(String event, int times, Duration timeout) {
+        await().atMost(timeout)
                 .untilAsserted(() -> assertThat(count(event))
                         .as(
                                 "%s, after running %s; last event: %s",

@@ -79,6 +79,7 @@ class PlainBrokerComparisonIT {
             new Situation("plus", "3 persistent cmd/+", Run::fetchCommands, ALL),
             new Situation("exact", "5 persistent cmd/3 cmd/2 cmd/1", Run::fetchCommands, ALL),
             new Situation("unmatched", "3 persistent cmd/1 cmd/3", Run::fetchCommands, ran("1 3", 0, false)),
+            new Situation("sleepy", "3 persistent cmd/1 cmd/3", Run::wakesBriefly, ran("1 3", 0, false)),
             new Situation(
                     "half-open",
                     USUAL,
@@ -108,6 +109,24 @@ class PlainBrokerComparisonIT {
                     ran("1 2 3", OUTAGE_SECONDS, false)))
             .toList();
 
+    /** The listener forwards both the expiring reading and the retained state. */
+    private final Situation expiry = new Situation(
+            "expiry",
+            "5 persistent cmd/#",
+            Run::awaitLastCommand,
+            ran("1 2 3", 2, false),
+            new Difference("Publishes with a Message Expiry Interval", ran("1 2 3", 1, false)));
+
+    private final Situation restarts = new Situation("restarts", "3 random cmd/#", Run::staysOnline, ALL);
+
+    /** It takes five minutes, and so runs beside all others. */
+    private final Situation twoCrashes = new Situation(
+            "two-crashes",
+            USUAL,
+            Run::awaitEndOfCrashes,
+            ran("crash( crash| 3)+", 0, true),
+            new Difference("Crashes on a command", ran("crash ".repeat(20) + "3", 0, true)));
+
     private final List<Situation> afterQueueChanges = List.of(
             new Situation("replaced", "3 persistent set/#", Run::getsSettingsWhileConnected, ALL),
             new Situation("added", "3 persistent #", Run::readsAnAddedQueue, ALL));
@@ -132,7 +151,7 @@ class PlainBrokerComparisonIT {
         python = Programs.pythonWithPaho();
         Path passwords = Files.write(
                 directory.resolve("devices.passwd"),
-                Stream.of(independent, duringAnOutage, afterQueueChanges)
+                Stream.of(independent, duringAnOutage, afterQueueChanges, List.of(expiry, restarts, twoCrashes))
                         .flatMap(List::stream)
                         .map(situation -> situation.name + ":secret")
                         .toList());
@@ -154,14 +173,22 @@ class PlainBrokerComparisonIT {
                 service = started;
                 service.queues().awaitConnected("commands");
                 await().until(() -> Ports.accepts(listenerPort));
+                List<Run> crashing = prepare(List.of(twoCrashes));
+                sideBySide(crashing, run -> run.beginCrashing("crash", "crash", "3"));
                 play(prepare(independent));
                 changeQueues(builder, file);
                 stopBrokers();
+                play(crashing);
                 comparisons.add(() -> assertThat(ServiceProcess.parse(
                                         service.queues().send("GET", "/queue/commands/messages?state=dead", ""))
                                 .findValuesAsString("topic"))
                         .containsExactlyInAnyOrder(
-                                "devices/broken-link/cmd/1", "devices/crash/cmd/crash", "devices/unmatched/cmd/2"));
+                                "devices/broken-link/cmd/1",
+                                "devices/crash/cmd/crash",
+                                "devices/unmatched/cmd/2",
+                                "devices/sleepy/cmd/2",
+                                "devices/two-crashes/cmd/crash",
+                                "devices/two-crashes/cmd/crash"));
                 assertAll(comparisons);
             } finally {
                 runs.forEach(Run::close);
@@ -183,7 +210,7 @@ class PlainBrokerComparisonIT {
         String wider = file.replace("rules = [", """
                 rules = [
                   { allow = true, topics = ["$queue/desired/devices/${username}/#", "$queue/updates/devices/${username}/#"] }
-                  { allow = true, publish = true, topics = ["devices/${username}/log"] }
+                  { allow = true, publish = true, topics = ["devices/${username}/log", "devices/${username}/state"] }
                 """);
         List<Run> pairs = prepare(afterQueueChanges);
         pairs.stream().filter(run -> run.name.equals("replaced")).forEach(run -> run.device.wake());
@@ -199,13 +226,22 @@ class PlainBrokerComparisonIT {
 
     private void stopBrokers() {
         List<Run> pairs = prepare(duringAnOutage);
-        long stored = service.queues().counts("commands").messages();
-        pairs.forEach(run -> run.send("cmd", "1", "2", "3"));
-        service.queues().await("commands", counts -> counts.messages() == stored + 3L * duringAnOutage.size());
+        List<Run> expiring = prepare(List.of(expiry));
+        List<Run> restarting = prepare(List.of(restarts));
+        List<Run> commanded = Stream.concat(pairs.stream(), expiring.stream()).toList();
+        long stored = service.queues().counts("commands").enqueued();
+        commanded.forEach(run -> run.send("cmd", "1", "2", "3"));
+        service.queues().await("commands", counts -> counts.enqueued() == stored + 3L * (duringAnOutage.size() + 1));
 
         plain.stop();
         local.stop();
-        pairs.forEach(run -> run.device.perform("wake"));
+        restarting.forEach(run -> run.device.perform("announce"));
+        List<Run> all = Stream.concat(commanded.stream(), restarting.stream()).toList();
+        all.forEach(run -> run.device.perform("wake"));
+        for (Run run : expiring) {
+            run.device.perform("expiring 3600 log 0");
+            run.device.perform("expiring 45 log 1");
+        }
         var readings = IntStream.range(0, OUTAGE_SECONDS).iterator();
         await().pollInterval(Duration.ofSeconds(1))
                 .atMost(Duration.ofMinutes(5))
@@ -213,14 +249,22 @@ class PlainBrokerComparisonIT {
                     int reading = readings.nextInt();
                     pairs.forEach(
                             run -> run.device.perform("publish " + run.name.split("-")[0] + " " + reading));
+                    if (reading >= OUTAGE_SECONDS - 10) {
+                        restarting.forEach(run -> run.device.perform("restart"));
+                    }
                     return !readings.hasNext();
                 });
         assertThat(service.get("/status").body()).contains("the local broker is unreachable");
         plain.start();
         local.start();
+        // A stale reading would otherwise expire unseen, in the session of the application.
+        play(expiring);
         await().atMost(Duration.ofMinutes(2))
                 .until(() -> service.bridge("readings").path("buffered").asInt(-1) == 0);
-        play(pairs);
+        play(Stream.concat(pairs.stream(), restarting.stream()).toList());
+        comparisons.add(
+                () -> assertThat(service.management("/actuator/prometheus").body())
+                        .contains("mqtt_dq_listener_expired_publishes_total 1.0"));
     }
 
     private List<Run> prepare(List<Situation> situations) {
@@ -361,13 +405,52 @@ class PlainBrokerComparisonIT {
             awaitLastCommand();
         }
 
+        void wakesBriefly() {
+            send("cmd", "1", "2", "3");
+            device.wake();
+            await().pollInterval(Duration.ofSeconds(1))
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() -> {
+                        if (device.count("ran 3") > 0) {
+                            return true;
+                        }
+                        device.perform("disconnect");
+                        device.wake();
+                        return false;
+                    });
+        }
+
+        /** Each earlier connection has left a will, and none may replace the state of the last. */
+        void staysOnline() {
+            await().atMost(Duration.ofMinutes(2))
+                    .during(Duration.ofSeconds(5))
+                    .untilAsserted(() -> assertThat(retainedState()).isEqualTo("online"));
+            send("cmd", "1", "2", "3");
+            awaitLastCommand();
+        }
+
+        private String retainedState() {
+            try (WireClient reader = WireClient.mqtt3(broker.port(), "reader-" + name)) {
+                reader.subscribe("devices/" + name + "/state");
+                return WireClient.text(reader.nextPublish());
+            }
+        }
+
         void crashes() {
-            send("cmd", "crash", "2", "3");
+            beginCrashing("crash", "2", "3");
+            awaitEndOfCrashes();
+        }
+
+        void beginCrashing(String... commands) {
+            send("cmd", commands);
             device.perform("wake");
+        }
+
+        void awaitEndOfCrashes() {
             if (isAtService()) {
-                awaitLastCommand();
+                device.awaitEvent("ran 3", 1, Duration.ofMinutes(6));
             } else {
-                device.awaitEvent("ran crash", 15);
+                device.awaitEvent("ran crash", 25);
             }
         }
 
