@@ -49,10 +49,11 @@ public final class ConfigMaps {
     public MutablePropertySources withLastRead() {
         MutablePropertySources sources = new MutablePropertySources(environment.getPropertySources());
         for (PropertySource<?> source : sources) {
+            PropertySource<?> last = lastRead.get(source.getName());
             if (in(Stream.of(source)).findAny().isPresent()) {
                 lastRead.put(source.getName(), source);
-            } else if (lastRead.containsKey(source.getName())) {
-                sources.replace(source.getName(), lastRead.get(source.getName()));
+            } else if (last != null) {
+                sources.replace(source.getName(), last);
             }
         }
         return sources;
