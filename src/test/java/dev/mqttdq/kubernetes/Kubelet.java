@@ -70,11 +70,14 @@ final class Kubelet {
                     .path("kubernetes.io/service-name")
                     .asString("");
             for (JsonNode endpoint : slice.path("endpoints")) {
-                if (slice.at("/metadata/namespace").asString().equals(namespace)) {
+                String address = endpoint.at("/addresses/0").asString();
+                String own = slice.at("/metadata/namespace").asString();
+                if (own.equals(namespace)) {
                     String name =
                             endpoint.has("hostname") ? endpoint.get("hostname").asString() + "." + service : service;
-                    hosts.append("%s %s %s %s.%s.svc\n"
-                            .formatted(endpoint.at("/addresses/0").asString(), service, name, name, namespace));
+                    hosts.append("%s %s %s %s.%s.svc\n".formatted(address, service, name, name, namespace));
+                } else {
+                    hosts.append("%s %s.%s.svc\n".formatted(address, service, own));
                 }
             }
         }

@@ -213,6 +213,47 @@ class KubernetesIT {
     }
 
     @Test
+    void theGuideLosesNothingThroughAnEditARotationAndARolloutDuringAnOutage(Kubelet kubelet) {
+        try (Guide guide = new Guide(kubelet, "guide")) {
+            Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));
+            assertThat(guide.site.log("test")).contains("{\"qos\":0,\"sent\":100,\"kept\":100}");
+            guide.beginTraffic();
+            Shell.run(guide.site.documented("Test a restart"));
+            guide.traffic.assertNothingLost();
+
+            guide.editAndRotateWithoutLoss();
+
+            guide.traffic.setReachable(false);
+            guide.traffic.awaitPublished(500);
+            int received = guide.traffic.received();
+            PodProcess before = guide.site.pod(0);
+            Shell.run(guide.site.documented("Restart"));
+            assertThat(guide.site.pod(0)).isNotSameAs(before);
+            assertThat(guide.traffic.received())
+                    .as("messages during the outage")
+                    .isEqualTo(received);
+            guide.traffic.setReachable(true);
+            guide.traffic.assertNothingLost();
+        }
+    }
+
+    @Test
+    void atAStockMosquittoTheGuidesTestFailsButAnEditAndARotationLoseNothing(Kubelet kubelet) {
+        Shell.write(
+                Shell.WORK.resolve("stock.yaml"),
+                Shell.read(Path.of("helm/mqtt-dq/examples/mosquitto.yaml"))
+                        .replaceAll(
+                                " *(max_queued_messages|queue_qos0_messages|persistence|autosave_interval).*\n", ""));
+        try (Guide guide = new Guide(kubelet, "stock")) {
+            Shell.runFailing(guide.installation("stock.yaml"));
+            assertThat(guide.site.log("test")).contains("Set queue_qos0_messages true", "Raise max_queued_messages");
+            guide.beginTraffic();
+
+            guide.editAndRotateWithoutLoss();
+        }
+    }
+
+    @Test
     void readmeInstallsAWorkingBridgeAndTheNotesWarnOfSkippedSteps(Kubelet kubelet) {
         ManualPage readme = ManualPage.read(Path.of("README.md"));
         // Only the example's hosts, account and topics are replaced, with those of the test's brokers.
@@ -496,7 +537,28 @@ class KubernetesIT {
             site.awaitHealthy(3);
             traffic.assertNothingLost();
             traffic.assertQueueComplete(site.pod(0), site.queue);
-            assertThat(site.log("2")).doesNotContain("not with kubectl scale");
+        }
+    }
+
+    @Test
+    void aReplicaThatReturnsForItsBacklogRaisesNoAlarm(Kubelet kubelet) {
+        Site site = new Site(kubelet, "returning");
+        try (Traffic traffic = new Traffic()) {
+            site.values(OFFLINE, """
+                    replicaCount: 2
+                    drain: {deadlineSeconds: 5}
+                    application: {mqtt-dq: {cluster: {timeout_ms: 20000}}}
+                    """);
+            site.install(CHART);
+            traffic.burst(100);
+            site.scale(1);
+
+            site.scale(2);
+
+            // The mount has a content that this pod has seen superseded.
+            assertThat(site.log("1"))
+                    .contains("waiting for the current peer list")
+                    .doesNotContain("not with kubectl scale");
         }
     }
 

@@ -2,6 +2,9 @@ package dev.mqttdq.kubernetes;
 
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -173,6 +176,9 @@ final class PodProcess {
     }
 
     private boolean probe() {
+        if (container.path("readinessProbe").has("tcpSocket")) {
+            return accepts(container.at("/ports/0/containerPort").asInt());
+        }
         JsonNode probe = container.at("/readinessProbe/httpGet");
         return container
                 .path("ports")
@@ -183,6 +189,14 @@ final class PodProcess {
                                 probe.get("path").asString(),
                                 "")
                         .isPresent());
+    }
+
+    private boolean accepts(int port) {
+        try (Socket socket = new Socket(InetAddress.getByName(address), port)) {
+            return socket.isConnected();
+        } catch (IOException notListening) {
+            return false;
+        }
     }
 
     /** The body of a successful response. Empty credentials make an anonymous request. */

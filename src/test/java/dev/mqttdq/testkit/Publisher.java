@@ -63,10 +63,14 @@ public final class Publisher implements AutoCloseable {
 
     /** The same with credentials. */
     public static Publisher withLogin(String username, String password, TestBroker broker) {
+        return withLogin(username, password, broker.uri());
+    }
+
+    public static Publisher withLogin(String username, String password, String uri) {
         MqttConnectionOptions options = options();
         options.setUserName(username);
         options.setPassword(password.getBytes(StandardCharsets.UTF_8));
-        return new Publisher(broker.uri(), options);
+        return new Publisher(uri, options);
     }
 
     private static MqttConnectionOptions options() {
