@@ -484,7 +484,16 @@ class LinkScenariosTest {
                 .allSatisfy(connector -> assertThat(connector.problem()).contains("connection"));
         assertThat(site.bridge("up").counts().retriedByReason()).containsKey("connect_failed");
         refuse(ACCEPT);
-        awaitOk(ofSeconds(62), "up", "down");
+        if (wasUp && how == Admission.NOT_AUTHORIZED) {
+            site.runUntil(
+                    ofSeconds(62),
+                    () -> site.bridge("up").status() == BridgeStatus.OK
+                            && site.bridge("down").localConnected()
+                            && warning("down", "resumed_after_refusal") != null);
+            awaitOk(ofMinutes(5), "up", "down");
+        } else {
+            awaitOk(ofSeconds(62), "up", "down");
+        }
     }
 
     @Test

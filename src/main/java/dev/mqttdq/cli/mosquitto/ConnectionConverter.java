@@ -174,8 +174,9 @@ final class ConnectionConverter {
                     needs MQTT 5 on the local broker. See docs/migration/from-mosquitto.md#switch-over""");
         }
         if (remoteEchoes) {
-            remote.comment(
-                    "WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic.");
+            remote.comment("""
+                    WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic, and hides the
+                    retain flag of live messages. See docs/migration/from-mosquitto.md#echoes""");
         }
     }
 
