@@ -22,12 +22,14 @@ final class BlockType extends BasicDataType<Block> {
 
     @Override
     public void write(WriteBuffer target, Block block) {
-        target.put(block.header()).put(block.records(), 0, block.length());
+        target.put(block.header()).put(block.body());
     }
 
     @Override
     public Block read(ByteBuffer source) {
-        return Block.read(source);
+        // MVStore reads each page into a new array. Only a slice of its write buffer would be reused.
+        boolean ownsArray = source.hasArray() && source.arrayOffset() == 0;
+        return ownsArray ? Block.readShared(source) : Block.read(source);
     }
 
     @Override
