@@ -25,7 +25,7 @@ enum Launch {
 
     static final List<Launch> CURRENT = List.of(JAR, LAUNCHER, LOW_MEMORY, IMAGE);
 
-    private static final Path PACKAGED = Path.of(System.getProperty("service.jar", "target/mqtt-dq.jar"));
+    static final Path PACKAGED = Path.of(System.getProperty("service.jar", "target/mqtt-dq.jar"));
     private static final String JAVA_HOME = System.getProperty("java.home");
     private static final String JAVA = Path.of(JAVA_HOME, "bin", "java").toString();
 

@@ -28,10 +28,7 @@ final class SlowFlushBench {
     public static void main(String[] args) throws Exception {
         Path directory = Files.createTempDirectory("slow-flush-bench");
         try (Mosquitto remote = BridgeBench.broker()) {
-            String library = directory.resolve("slow-flush.so").toString();
-            if (!Programs.succeeds("gcc", "-shared", "-fPIC", "-o", library, "src/test/c/slow-flush.c")) {
-                throw new IOException("gcc cannot compile src/test/c/slow-flush.c");
-            }
+            String library = compileLibrary(directory);
             System.out.println("| Flushes of " + FLUSH_MILLIS
                     + " ms | Bridges | Publishers | Messages/s | Median PUBACK, ms | 99th percentile, ms |");
             System.out.println("|---|---|---:|---:|---:|---:|");
@@ -64,6 +61,15 @@ final class SlowFlushBench {
         } finally {
             FileSystemUtils.deleteRecursively(directory);
         }
+    }
+
+    /** Returns the path for {@code LD_PRELOAD}. */
+    static String compileLibrary(Path directory) throws IOException, InterruptedException {
+        String library = directory.resolve("slow-flush.so").toString();
+        if (!Programs.succeeds("gcc", "-shared", "-fPIC", "-o", library, "src/test/c/slow-flush.c")) {
+            throw new IOException("gcc cannot compile src/test/c/slow-flush.c");
+        }
+        return library;
     }
 
     private static String configuration(Mosquitto remote, int port) {

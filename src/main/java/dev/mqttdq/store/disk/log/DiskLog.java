@@ -37,12 +37,6 @@ final class DiskLog implements PartitionLog {
 
     private static final long MIN_SEGMENT_BYTES = 128 * 1024;
 
-    /**
-     * Leaves room for the journal's records in MVStore's write buffer of 1 MB. After a larger write the segment is
-     * reopened, which costs more than the write.
-     */
-    private static final long MAX_BATCH_BYTES = 768 * 1024;
-
     /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
     private static final int MIN_SEGMENTS = 8;
 
@@ -189,7 +183,7 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public long maxBatchBytes() {
-        return Math.min(MAX_BATCH_BYTES, activeSegmentBytes() / 4);
+        return activeSegmentBytes() / 4;
     }
 
     private long activeSegmentBytes() {

@@ -48,6 +48,9 @@ public final class Segment {
 
     private static final int PAGE_CACHE_MEGABYTES = 1;
 
+    /** The initial size of MVStore's write buffer. */
+    private static final int WRITE_BUFFER_BYTES = 1024 * 1024;
+
     private Path file;
     private final Disk disk;
     private final long firstOffset;
@@ -261,6 +264,10 @@ public final class Segment {
             // cleanly closed.
             map.getStore().getStoreHeader().put("clean", 1);
             map.getStore().commit();
+            if (last.endPosition() - endPosition > WRITE_BUFFER_BYTES) {
+                // MVStore would keep the grown buffer for each open segment. Taking it out of its pool frees it.
+                map.getStore().getFileStore().getWriteBuffer();
+            }
             if (sync) {
                 map.getStore().sync();
             }

@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segments {
 
-    /** MVStore retains a buffer as large as its last write, so the file is reopened after a larger batch. */
-    static final long LARGE_GROUP_BYTES = 1024 * 1024;
-
     private final PartitionDirectory directory;
     private final SettledOffsets settled;
     private final PartitionJournal journal;
@@ -225,9 +222,6 @@ public final class Segments {
             if (target == null) {
                 target = openTail(allBytes, segmentBytes, sync);
                 store(target, blocks(open, messages, now, sizes), sync);
-                if (bytes > LARGE_GROUP_BYTES) {
-                    target.close();
-                }
             }
             updateTotals(target, messages.size(), Arrays.stream(sizes).sum());
             endOffset = target.endOffset();

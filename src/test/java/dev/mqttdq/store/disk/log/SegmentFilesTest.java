@@ -72,7 +72,7 @@ class SegmentFilesTest {
     }
 
     @Test
-    void aBurstIsCommittedInBatchesOfLessThanAMegabyte() throws IOException {
+    void aBurstTakesFewCommitsBecauseEachCostsAnFsync() throws IOException {
         try (QueueFixture queue = QueueFixture.open(directory)) {
             List<CompletableFuture<Void>> stored = new ArrayList<>();
             queue.whileItStandsStill(() -> {
@@ -87,7 +87,7 @@ class SegmentFilesTest {
                 .fileName(segments().get(0).toString())
                 .readOnly()
                 .open()) {
-            assertThat(store.getCurrentVersion()).as("commits for 8 MB").isBetween(9L, 16L);
+            assertThat(store.getCurrentVersion()).as("commits for 8 MB").isBetween(2L, 4L);
         }
     }
 
