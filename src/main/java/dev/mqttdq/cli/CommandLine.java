@@ -166,9 +166,27 @@ public final class CommandLine {
             // Options belong to the command, wherever they were typed.
             Collections.rotate(ordered, -command);
         }
+        if (!ordered.isEmpty() && List.of("check", "route", "migrate").contains(ordered.get(0))) {
+            unwrapConfigOption(ordered);
+        }
         // Inspecting all subcommands would take longer than running one.
         boolean named = !ordered.isEmpty() && SUBCOMMANDS.contains(ordered.get(0));
         return parser(named ? List.of(ordered.get(0)) : SUBCOMMANDS).execute(ordered.toArray(String[]::new));
+    }
+
+    /** Lets a command's file be named as for the service. */
+    private static void unwrapConfigOption(List<String> arguments) {
+        for (int index = 1; index < arguments.size() && arguments.get(index).startsWith("-"); index++) {
+            String option = arguments.get(index);
+            if (option.equals("--config")) {
+                arguments.remove(index);
+                return;
+            }
+            if (option.startsWith("--config=")) {
+                arguments.set(index, option.substring("--config=".length()));
+                return;
+            }
+        }
     }
 
     /** A switch loads only the class that is needed. */

@@ -16,6 +16,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +59,13 @@ class HardenedServiceIT {
 
             variables.put("SERVER_SSL_CERTIFICATE", "file:" + keys.certificate());
             createsQueuesAndDeletesMessages(publisher);
+
+            for (String wrong : List.of(
+                    "https://localhost:" + service.port() + "/ui/", "http://localhost:" + service.managementPort())) {
+                String trust = wrong.startsWith("https") ? " --cacert=" + keys.certificate() : "";
+                assertThat(run(ExitCode.INVALID, "status --url=" + wrong + trust))
+                        .contains("not the management port), without /ui/");
+            }
 
             String drain = "drain --port=" + service.managementPort();
             assertThat(run(ExitCode.UNREACHABLE, drain)).contains("does not use TLS");

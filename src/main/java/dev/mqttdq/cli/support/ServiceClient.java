@@ -201,12 +201,15 @@ public final class ServiceClient {
                         ExitCode.UNREACHABLE,
                         "The service at " + base + " requires TLS. Use an https:// URL, or none. " + TRUST_ADVICE);
             }
-            return new CommandFailure(
-                    ExitCode.INVALID,
-                    "The service returned HTTP " + status
-                            + (explained
-                                    ? ": " + Json.read(error).path("message").asString("")
-                                    : ""));
+            String message = explained ? ": " + Json.read(error).path("message").asString("") : "";
+            boolean unknownRoute = !explained || message.endsWith("No such endpoint");
+            if (status == HttpURLConnection.HTTP_NOT_FOUND
+                    && unknownRoute
+                    && http.getURL().getPath().contains(API)) {
+                message += ". The URL must be that of the web UI's port (default 8080, not the management port),"
+                        + " without /ui/ or another path, as in --url=http://localhost:8080";
+            }
+            return new CommandFailure(ExitCode.INVALID, "The service returned HTTP " + status + message);
         }
     }
 
