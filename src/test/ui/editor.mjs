@@ -108,6 +108,22 @@ async function showsWhatSavingDoes() {
   await field('bridges.plant-north.enable').uncheck();
   await item('plant-south').click();
   await field('bridges.plant-south.filter_topic').waitFor();
+  const template = field('bridges.plant-south.remote_topic');
+  const saved = await template.inputValue();
+  await template.fill('devices/${topic.3}/${topic.4..}');
+  await page.getByLabel('Sample topic at the source').fill('plant/line2/press7/temp');
+  await page.locator('.preview').getByText('Arrives as devices/press7/temp').waitFor();
+  await look('topic-preview');
+  await page.getByLabel('Sample topic at the source').fill('plant/line2');
+  await page.locator('.preview').getByText('no level 3').waitFor();
+  await template.fill(saved);
+  const filter = field('bridges.plant-south.filter_topic');
+  const savedFilter = await filter.inputValue();
+  await filter.fill('other/#');
+  await button('Review …').click();
+  await dialog.getByText(/Reconnect the source of\s+plant-south/).waitFor();
+  await page.keyboard.press('Escape');
+  await filter.fill(savedFilter);
   await unfold('Throughput and retries');
   await field('bridges.plant-south.max_publish_retries').fill('7');
   await item('lab').click();
@@ -121,10 +137,10 @@ async function showsWhatSavingDoes() {
   await page.locator('.field.bad').waitFor({state: 'detached'});
   await button('Review …').click();
   const plan = await dialog.innerText();
-  for (const step of [/Rebuild to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/,
-    /Reconnect the source of [^\n]*laboratory/, /Purge the queue of plant-north/]) {
+  for (const step of [/Rebuild to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Purge the queue of plant-north/]) {
     assert.match(plan, step);
   }
+  assert.doesNotMatch(plan, /Reconnect the source/);
   await look('review');
   await page.keyboard.press('Escape');
 }

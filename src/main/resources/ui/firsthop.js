@@ -11,21 +11,10 @@ import {useTrial} from './trial.js';
 /** @type {Record<string, string>} */
 const OUTCOMES = {verified: 'The broker kept every message.', acknowledged_not_verified: 'Not verified.', failed: 'The test failed.'};
 
-/** @param {string} bridge @param {string} topic @returns {Promise<Result>} */
-async function verifyFirstHop(bridge, topic) {
-  const query = new URLSearchParams({first_hop: 'true', timeout_s: '45', topic});
-  const url = new URL(`bridges/${encodeURIComponent(bridge)}/verify?${query}`, new URL(api.diagnosticsUrl, location.href));
-  const response = await fetch(url, {method: 'POST', headers: {Accept: 'application/json'}});
-  if (!response.ok) {
-    throw new api.Refusal(response.status, await response.json().catch(() => ({})));
-  }
-  return response.json();
-}
-
 /** @param {{name: string, open?: boolean}} props */
 export function FirstHop({name, open}) {
   const [topic, setTopic] = useState('mqtt-dq/verify');
-  const [result, run] = useTrial(() => verifyFirstHop(name, topic.trim()));
+  const [result, run] = useTrial(() => api.verifyFirstHop(name, topic.trim()));
   const submit = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     run();

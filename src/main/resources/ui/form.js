@@ -3,7 +3,7 @@ import {LOCAL, MASK, defaultOf, valueOf, withValue} from './draft.js';
 import {arrange} from './groups.js';
 
 /** Everything that can be set on one bridge or remote, with what is wrong at its field. */
-export function ItemForm({section, name, item, before, fields, remotes, problems, readOnly, onChange}) {
+export function ItemForm({section, name, item, before, fields, remotes, problems, readOnly, onChange, children}) {
   const {main, groups} = arrange(section, fields);
   const path = section === LOCAL ? LOCAL : `${section}.${name}`;
   const form = members => html`
@@ -20,6 +20,7 @@ export function ItemForm({section, name, item, before, fields, remotes, problems
       <legend>Main settings</legend>
       ${form(main)}
     </fieldset>
+    ${children}
     ${groups.map(([title, members]) => html`
       <${Group} key=${`${path} ${title}`} title=${title} readOnly=${readOnly} invalid=${members.some(({key}) => problems.has(key))}
                 set=${members.filter(({key}) => valueOf(item, key) !== undefined).map(({key}) => key)}>${form(members)}<//>`)}`;

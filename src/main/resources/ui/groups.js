@@ -9,7 +9,7 @@ const BRIDGE = {
     source: ['Source broker', 'The broker at which the bridge subscribes, or listener for devices that publish to mqtt-dq.'],
     filter_topic: ['Topics to forward', 'One topic filter per line, such as devices/#.'],
     remote: ['Destination broker', 'The broker to which the messages are forwarded.'],
-    remote_topic: ['Topic at the destination', '${topic} stands for the original topic, as in plant-7/${topic}.'],
+    remote_topic: ['Topic at the destination', '${topic} stands for the original topic, as in plant-7/${topic}. ${topic.3} is its third level, and ${topic.3..} the levels from there on.'],
     remote_qos: ['QoS at the destination', '${qos} keeps the original QoS. With 0, messages are not acknowledged and can be lost.'],
     'queue.max_total_bytes': ['Disk limit per partition', 'Such as 1GB. Beyond this size, the oldest queued messages are dropped.'],
   },

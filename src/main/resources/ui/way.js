@@ -45,7 +45,7 @@ export function Way({topic, routes}) {
           <a href=${addressOf.bridge(route.bridge)}>${route.bridge}</a>${' '}
           ${route.excluded_by ? html`<span class="muted">excluded by ${route.excluded_by}</span>` : html`
             <code>${route.remote_topic}</code>
-            <span class="muted"> at ${route.remote}${route.source === LOCAL ? '' : `, from ${route.source}`}${route.enable ? '' : ', but it is disabled'}</span>`}`}
+            <span class="muted"> at ${route.remote}${route.source === LOCAL ? '' : `, from ${route.source}`}${route.enable ? '' : ', but it is disabled'}${route.problem ? `, but ${route.problem}` : ''}</span>`}`}
         </li>`)}
       </ul>
     </section>`;

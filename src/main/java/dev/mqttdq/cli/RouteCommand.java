@@ -85,6 +85,6 @@ final class RouteCommand implements Runnable {
                 route.server(),
                 route.remoteTopic(),
                 route.batchTopic() == null ? "" : ", in a batch on " + route.batchTopic(),
-                route.deliverable() ? "" : " (too long: dropped)");
+                route.deliverable() ? "" : " (dead letter: " + route.problem() + ")");
     }
 }

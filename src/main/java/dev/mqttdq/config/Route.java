@@ -7,6 +7,7 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.TopicTemplate;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +25,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param partition the partition that stores the message
  * @param connector the connection that sends it
  * @param remoteTopic its topic at the remote
- * @param deliverable whether that topic is valid in MQTT; if not, the message is dropped
+ * @param deliverable whether that topic is valid in MQTT; if not, the message becomes a dead letter
+ * @param problem why it is not deliverable; absent if it is
  * @param batchTopic the topic of the batch in which it is sent or, with unbatch, received; absent without batching
  */
 @JsonNaming(SnakeCaseStrategy.class)
@@ -40,6 +42,7 @@ public record Route(
         String server,
         String remoteTopic,
         boolean deliverable,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String problem,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String batchTopic) {
 
     /**
@@ -54,15 +57,37 @@ public record Route(
             throw new IllegalArgumentException(
                     "Unknown broker '" + Printable.of(broker) + "': use local or the name of a remote");
         }
-        if (topic.isEmpty() || topic.indexOf('+') >= 0 || topic.indexOf('#') >= 0 || topic.indexOf('\0') >= 0) {
-            throw new IllegalArgumentException(
-                    "Invalid topic '" + Printable.of(topic) + "': it must not be empty or contain + or #");
-        }
+        requireTopicName(topic);
         return configuration.bridges().values().stream()
                 .filter(bridge -> bridge.source().name().equals(broker))
                 .flatMap(bridge -> first(bridge.filterTopic(), onWire(bridge, topic)).stream()
                         .map(filter -> of(configuration, bridge, filter, topic)))
                 .toList();
+    }
+
+    /** @throws IllegalArgumentException if the topic is not a valid topic name (MQTT 5.0 section 4.7.3) */
+    public static void requireTopicName(String topic) {
+        if (topic.isEmpty() || topic.indexOf('+') >= 0 || topic.indexOf('#') >= 0 || topic.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException(
+                    "Invalid topic '" + Printable.of(topic) + "': it must not be empty or contain + or #");
+        }
+    }
+
+    /**
+     * Why a template makes no valid topic of this one; null if it does.
+     *
+     * @param topic without {@code strip_prefix}
+     */
+    public static @Nullable String problemOf(TopicTemplate template, String topic) {
+        String missingLevel = template.problemWith(topic);
+        if (missingLevel != null) {
+            return missingLevel;
+        }
+        int bytes = template.apply(topic).getBytes(StandardCharsets.UTF_8).length;
+        if (bytes == 0) {
+            return "its remote topic is empty";
+        }
+        return bytes > TopicFilter.MAX_BYTES ? "its remote topic is too long" : null;
     }
 
     public static List<Route> of(Configuration configuration, String topic, List<String> sources) {
@@ -94,8 +119,14 @@ public record Route(
     private static Route of(Configuration configuration, BridgeSettings bridge, String filter, String topic) {
         int partition = TopicHash.partition(topic, bridge.bufferPoolSize());
         String onWire = onWire(bridge, topic);
-        // The topic of a batch stands for all messages in it.
-        String remoteTopic = bridge.remoteTopic(bridge.unbatch() && onWire.equals(topic) ? topic + "/#" : topic);
+        String remoteTopic = bridge.remoteTopic(topic);
+        String problem = problemOf(bridge.remoteTopic(), bridge.stripped(topic));
+        if (bridge.unbatch() && onWire.equals(topic)) {
+            // The topic of a batch stands for all messages in it.
+            List<String> all = bridge.remoteTopics(topic + "/#");
+            remoteTopic = all.get(all.size() - 1);
+            problem = null;
+        }
         return new Route(
                 bridge.name(),
                 bridge.enable(),
@@ -110,7 +141,8 @@ public record Route(
                 configuration.shown(
                         bridge.remote().key() + ".server", bridge.remote().server()),
                 configuration.shown("bridges." + bridge.name() + ".remote_topic", remoteTopic),
-                remoteTopic.getBytes(StandardCharsets.UTF_8).length <= TopicFilter.MAX_BYTES,
+                problem == null,
+                problem,
                 bridge.unbatch() ? onWire : shownBatchTopic(configuration, bridge));
     }
 

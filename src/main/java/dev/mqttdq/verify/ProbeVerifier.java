@@ -77,11 +77,15 @@ final class ProbeVerifier implements Verifier {
             return exclusively(bridge, () -> new FirstHopProbe(bridge, request, network, deadline).run());
         }
         Route route = routes.stream()
-                .filter(one -> one.bridge().equals(bridge.name()) && one.excludedBy() == null && one.deliverable())
+                .filter(one -> one.bridge().equals(bridge.name()) && one.excludedBy() == null)
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
                         "Bridge %s does not forward the topic '%s'. Choose one that matches its filter_topic"
                                 .formatted(bridge.name(), Printable.of(request.topic()))));
+        if (!route.deliverable()) {
+            throw new IllegalArgumentException("Bridge %s cannot deliver the topic '%s': %s. Choose another one"
+                    .formatted(bridge.name(), Printable.of(request.topic()), route.problem()));
+        }
         if (bridge.unbatch()
                 && (request.topic().equals(route.batchTopic())
                         || request.topic().endsWith("/"))) {

@@ -172,6 +172,14 @@ class ConfigurationApiIT {
         assertThat(response.body()).contains("\"bridge\":\"site\"", "\"remote_topic\":\"up/site/1/state\"");
     }
 
+    @Test
+    void previewsARemoteTopic() throws Exception {
+        String query = "topic=plant/line2/press7&strip_prefix=plant/&remote_topic=devices/%24%7Btopic.2%7D";
+
+        assertThat(http.get(PluginApi.BASE + "/route/preview?" + query).body())
+                .isEqualTo("{\"remote_topic\":\"devices/press7\",\"problem\":null}");
+    }
+
     private static String quoted(Object tag) {
         return "\"" + tag + "\"";
     }

@@ -17,7 +17,9 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -198,7 +200,8 @@ class OpenApiTest {
             if (parameter.path("in").asString().equals("path")) {
                 path = path.replace("{" + key + "}", parameter.path("example").asString());
             } else if (parameter.path("required").asBoolean(false) || key.equals("topic")) {
-                query = "?" + key + "=" + parameter.path("example").asString().replace("#", "%23");
+                query += (query.isEmpty() ? "?" : "&") + key + "="
+                        + URLEncoder.encode(parameter.path("example").asString(), StandardCharsets.UTF_8);
             }
         }
         JsonNode content = operation.path("requestBody").path("content").path("application/json");

@@ -8,6 +8,7 @@ import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -114,6 +115,33 @@ class CommandLineTest {
                         .matches("all: partition [0-5], connector [0-3], remote cloud \\(cloud\\.example\\.com:1883\\),"
                                 + " topic fwd/devices/1"))
                 .anySatisfy(line -> assertThat(line).startsWith("devices (disabled): "));
+    }
+
+    @Test
+    void printsTheRoutesOfTheManualsLevelExamples() throws Exception {
+        ManualPage page = ManualPage.read(Path.of("docs/bridges/routing.md"));
+        String[] command = page.blocks("sh").get(0).strip().split(" ");
+        String settings = page.blocks("hocon").stream()
+                .filter(block -> block.contains("${topic.3}"))
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(run(command[1], file(settings), command[3])).isEqualTo(ExitCode.OK);
+
+        assertThat(text(out)).isEqualTo(page.blocks("text").get(0));
+    }
+
+    @Test
+    void saysThatATopicLacksALevel() throws Exception {
+        run("route", file(GOOD.replace("fwd/${topic}", "fwd/${topic.3}")), "a/b");
+
+        assertThat(text(out)).contains("dead letter: its topic has no level 3");
+    }
+
+    @Test
+    void checksAFileThatIsNamedAsForTheService() throws Exception {
+        assertThat(run("check", "--config=" + file(GOOD))).isEqualTo(ExitCode.OK);
+        assertThat(run("check", "--json", "--config", file(GOOD))).isEqualTo(ExitCode.OK);
     }
 
     @Test

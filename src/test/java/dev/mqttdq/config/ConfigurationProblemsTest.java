@@ -33,7 +33,7 @@ class ConfigurationProblemsTest {
                 .hasMessageContainingAll(
                         "bridges.a: remote 'nowhere' not found in remotes config",
                         "bridges.a.filter_topic: may contain '#' only as its whole last level, not 'x/#/y'",
-                        "bridges.a.remote_topic: must not contain the wildcards '+' and '#', not 'up/#'",
+                        "bridges.a.remote_topic: must not contain the wildcards '+' and '#'; write ${topic} for the topic at the source, or ${topic.2} for its second level, not 'up/#'",
                         "bridges.a.pool_size: must be an integer of at least 1, not '0'",
                         "bridges.a.max_inflite: unknown key, the nearest known one is 'max_inflight'",
                         "bridges.b.enable: must be true or false, not 'maybe'",

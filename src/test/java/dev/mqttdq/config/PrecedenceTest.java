@@ -97,7 +97,7 @@ class PrecedenceTest {
                 .contains(
                         "mqtt-dq.bridge.x.remote: unknown key, the nearest known one is 'bridges'",
                         "mqtt-dq.data-dirs: unknown key, the nearest known one is 'data-dir'",
-                        "bridges.x.remote: is required and must be text",
+                        "bridges.x.remote: is required and must be text; name one of the remotes, or write remote = local for the local broker",
                         "bridges.dot.key.remote: unknown key here; it belongs at 'remote'");
     }
 

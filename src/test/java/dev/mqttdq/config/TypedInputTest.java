@@ -94,6 +94,11 @@ class TypedInputTest {
             bridges.b.filter_topic | a/${ node }/# | write ${node}
             bridges.b.filter_topic | a/${node/# | write ${node}
             bridges.b.clientid_prefix | %HOSTNAME%- | write ${node}
+            bridges.b.remote_topic | site-1${topic} | a / may be missing
+            bridges.b.remote_topic | site-1/# | write ${topic}
+            bridges.b.remote_topic | site-1/${topic.0} | a level N from 1
+            bridges.b.remote_topic | site-1/${topic[1]} | ${topic.N}
+            bridges.b.filter_topic | !camera/# | exclude_topic
             bridges.b.remote_topic | $name/${topic} | ${EMQXDQ_NAME}
             bridges.b.remote_topic | a/${topic | only ${topic} is replaced
             bridges.b.filter_topic | $MQTT_DQ_NODE_NAME/# | write ${node}
@@ -158,6 +163,47 @@ class TypedInputTest {
     void aYamlValueThatBeginsWithABracketNeedsQuotes(String yaml) {
         assertThatThrownBy(() -> ConfigFileFormats.parse("c.yaml", yaml))
                 .hasMessageContaining("quote a value that begins with");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            bridges.to.cloud { remote = r, filter_topic = c, remote_topic = c } | bridges.to.cloud: a name cannot contain a dot
+            remotes.cloud.example.com.server = h | remotes.cloud.example.com: a name cannot contain a dot
+            queues.declare.jobs.v1.topic_filter = j | queues.declare.jobs.v1: a name with a dot needs quotes
+            bridges.down { source = r, filter_topic = c, remote_topic = c } | remote = local
+            bridges.b { filter_topic = ["a/+", b], remote_topic = "${topic.3}" } | must not use level 3
+            bridges.b { filter_topic = "a/+/+", strip_prefix = a/, remote_topic = "x/${topic.3..}" } | after strip_prefix
+            """)
+    void aMistakeInAFileGetsOneFinding(String text, String advice) {
+        assertThat(findings(ConfigurationSources.hocon(V2_FILE + text)))
+                .singleElement()
+                .asString()
+                .contains(advice);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x/${topic.2}/${topic.3..}", "${topic.2..}", "site-${topic}", "device${topic.2}/state"})
+    void aTemplateWithLevelsGetsNoWarning(String template) {
+        assertThat(findings("bridges.b.remote_topic", template)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a/${topic.3}/${topic.2} | ${topic} | must not create a loop
+            b/${topic.3..} | a/${topic.2..} | must not create a loop
+            b/${topic.2..} | c/${topic.2..} |
+            ${topic.2..} | ${topic} | may create a loop
+            """)
+    void loopsAreFollowedThroughLevels(String up, String down, String finding) {
+        List<String> found = findings(ConfigurationSources.hocon(V2_FILE + """
+                bridges.b.remote_topic = "%s"
+                bridges.down { source = r, remote = local, filter_topic = "#", remote_topic = "%s" }
+                """.formatted(up, down)));
+
+        assertThat(found)
+                .filteredOn(text -> text.contains("loop"))
+                .hasSize(finding == null ? 0 : 1)
+                .allMatch(text -> text.contains(finding));
     }
 
     @Test

@@ -18,6 +18,8 @@ import dev.mqttdq.config.reload.ConfigurationWriter;
 import dev.mqttdq.config.reload.ConfigurationWriter.Mode;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.message.TopicPrefix;
+import dev.mqttdq.message.TopicTemplate;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ApiError;
 import dev.mqttdq.store.engine.OrphanQueue;
@@ -90,6 +92,9 @@ class ConfigurationController {
             String key, @Nullable Object now, @Nullable Object then) {}
 
     record QueueRoute(String queue, String filter) {}
+
+    @JsonNaming(SnakeCaseStrategy.class)
+    record TopicPreview(String remoteTopic, @Nullable String problem) {}
 
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
@@ -285,6 +290,22 @@ class ConfigurationController {
                     .forEach(queue -> routes.add(
                             new QueueRoute(queue.name(), queue.topicFilter().value())));
             return PluginApi.json(routes);
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+        }
+    }
+
+    /** Applies settings that need not be saved yet to a sample topic. */
+    @GetMapping("/route/preview")
+    ResponseEntity<TopicPreview> preview(
+            @RequestParam String topic,
+            @RequestParam("remote_topic") String remoteTopic,
+            @RequestParam(name = "strip_prefix", defaultValue = "") String stripPrefix) {
+        try {
+            Route.requireTopicName(topic);
+            String stripped = stripPrefix.isEmpty() ? topic : new TopicPrefix(stripPrefix).strip(topic);
+            TopicTemplate template = new TopicTemplate(remoteTopic);
+            return PluginApi.json(new TopicPreview(template.apply(stripped), Route.problemOf(template, stripped)));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         }

@@ -38,9 +38,12 @@ record TwoWayBridges(List<String> names, Set<TopicFilter> filters) {
             return List.of();
         }
         return from.filterTopic().widest().stream()
-                .filter(filter -> to.filterTopic().all().stream()
-                        .anyMatch(theirs -> new FilterLevels(from.remoteTopic(filter.value()))
-                                .overlaps(new FilterLevels(theirs.value()))))
+                .filter(filter -> from.remoteTopics(filter.value()).stream().anyMatch(topics -> receives(to, topics)))
                 .toList();
+    }
+
+    private static boolean receives(BridgeSettings bridge, String topics) {
+        return bridge.filterTopic().all().stream()
+                .anyMatch(filter -> new FilterLevels(topics).overlaps(new FilterLevels(filter.value())));
     }
 }

@@ -96,8 +96,7 @@ public record SettingType(
             TopicTemplate.class,
             text("must be a topic, optionally containing ${topic}", SettingType::template));
 
-    private static final java.util.regex.Pattern OTHER_PLACEHOLDER =
-            java.util.regex.Pattern.compile("\\$\\{(?!topic})[^}]*}");
+    private static final java.util.regex.Pattern OTHER_PLACEHOLDER = java.util.regex.Pattern.compile("\\$\\{[^}]*}");
 
     public enum Kind {
         BOOLEAN,
@@ -437,11 +436,15 @@ public record SettingType(
             return refuse("must not be empty");
         }
         if (text.indexOf('+') >= 0 || text.indexOf('#') >= 0) {
-            return refuse("must not contain the wildcards '+' and '#'");
+            return refuse("must not contain the wildcards '+' and '#'; write ${topic} for the topic at the source, or"
+                    + " ${topic.2} for its second level");
         }
-        return VariableReference.nameIn(text).isEmpty()
-                        && OTHER_PLACEHOLDER.matcher(text).find()
-                ? refuse("must not contain placeholders other than ${topic}, ${node} and ${site_id}")
-                : new TopicTemplate(text);
+        String rest = TopicTemplate.ANY_PLACEHOLDER.matcher(text).replaceAll("x");
+        if (VariableReference.nameIn(text).isEmpty()
+                && OTHER_PLACEHOLDER.matcher(rest).find()) {
+            return refuse("must not contain placeholders other than ${topic}, ${node}, ${site_id}, and ${topic.N} or"
+                    + " ${topic.N..} with a level N from 1 to 999");
+        }
+        return new TopicTemplate(text);
     }
 }

@@ -355,11 +355,7 @@ public final class SettingsReader {
                     return parsed;
                 }
             } else if (setting.required()) {
-                // A bare # leaves the key without a value in YAML.
-                String hint = key.matches(".*\\.(filter_topic|topic_filter)")
-                        ? "; put a # in quotes, or it starts a comment"
-                        : "";
-                findings.refuse(key, "is required and " + type.allowed() + hint);
+                findings.refuse(key, "is required and " + type.allowed() + hintForMissing(key));
             }
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;
@@ -370,6 +366,14 @@ public final class SettingsReader {
                     RefusalCause.describe(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
         }
         return setting.required() || isOptional ? type.standIn() : parsed(setting, byDefault(setting, item), key);
+    }
+
+    private static String hintForMissing(String key) {
+        if (key.matches(".*\\.(filter_topic|topic_filter)")) {
+            // A bare # leaves the key without a value in YAML.
+            return "; put a # in quotes, or it starts a comment";
+        }
+        return key.endsWith(".remote") ? "; name one of the remotes, or write remote = local for the local broker" : "";
     }
 
     private void warnOfValue(Setting setting, String key, Object written, Object parsed) {

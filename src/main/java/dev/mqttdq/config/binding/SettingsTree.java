@@ -255,8 +255,45 @@ public final class SettingsTree {
                 && !(itself(item) instanceof Map<?, ?>)
                 && setting.below().byKey().containsKey(setting.below().key(name))) {
             findings.refuse(item(path, name), "lacks a name; it belongs at '" + path + ".<name>." + name + "'");
-        } else {
+        } else if (!refuseDottedNames(setting, name, item, path)) {
             add(setting.below(), "", item, below(below(values, setting.key()), name), item(path, name));
         }
+    }
+
+    /** An unquoted dot nests an item in another. Returns whether this one holds only such items, and refuses them. */
+    private boolean refuseDottedNames(Setting setting, String name, @Nullable Object item, String path) {
+        List<String> dottedNames = nestedItems(Objects.requireNonNull(setting.below()), name, map(item));
+        for (String dottedName : dottedNames) {
+            boolean allowed =
+                    dottedName.matches(Objects.requireNonNull(setting.names()).regexp());
+            findings.refuse(
+                    dotted(path, dottedName),
+                    allowed ? "a name with a dot needs quotes" : "a name cannot contain a dot; use - or _");
+        }
+        return !dottedNames.isEmpty();
+    }
+
+    /** The paths below a name that hold all required settings; empty if the name also holds anything else. */
+    private static List<String> nestedItems(Settings<?> settings, String name, Map<String, Object> content) {
+        List<String> required = settings.byKey().values().stream()
+                .filter(Setting::required)
+                .map(Setting::key)
+                .toList();
+        List<String> found = new ArrayList<>();
+        for (Map.Entry<?, ?> entry : content.entrySet()) {
+            String part = String.valueOf(entry.getKey());
+            if (required.isEmpty() || settings.isGroup(part) || settings.byKey().containsKey(settings.key(part))) {
+                return List.of();
+            }
+            Map<String, Object> below = map(entry.getValue());
+            List<String> items = below.keySet().containsAll(required)
+                    ? List.of(dotted(name, part))
+                    : nestedItems(settings, dotted(name, part), below);
+            if (items.isEmpty()) {
+                return List.of();
+            }
+            found.addAll(items);
+        }
+        return found;
     }
 }

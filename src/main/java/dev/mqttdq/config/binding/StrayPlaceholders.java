@@ -83,9 +83,12 @@ final class StrayPlaceholders {
             return Optional.of("starts with ~, which is not replaced; write the absolute path");
         }
         // LikelyMistakes explains a misspelled ${topic}, which sends all messages to one topic.
-        String rest = setting.component().getType() == TopicTemplate.class && !text.contains(TopicTemplate.PLACEHOLDER)
+        String rest = setting.component().getType() == TopicTemplate.class && !new TopicTemplate(text).hasPlaceholders()
                 ? text.replaceAll("(?i)[$<{%(]+topic", "")
                 : text;
+        if (setting.component().getType() == TopicTemplate.class) {
+            rest = TopicTemplate.ANY_PLACEHOLDER.matcher(rest).replaceAll("x");
+        }
         String unreserved = HOMIE_ATTRIBUTE.matcher(rest).replaceAll("/");
         return first(PLACEHOLDER, setting, text)
                 .or(() -> first(BARE_VARIABLE, setting, withoutSecretFileName(setting, text)))
@@ -112,7 +115,7 @@ final class StrayPlaceholders {
     }
 
     private static boolean isKnown(Setting setting, String placeholder) {
-        return (placeholder.equals(TopicTemplate.PLACEHOLDER)
+        return (TopicTemplate.ANY_PLACEHOLDER.matcher(placeholder).matches()
                         && setting.component().getType() == TopicTemplate.class)
                 || setting.byDefault().equals(placeholder)
                 || (isOfRule(setting) && ClientPlaceholders.occurIn(placeholder))
@@ -156,7 +159,7 @@ final class StrayPlaceholders {
         if (SiteValues.appliesTo(setting) && name.matches("(?i)site[_.-]?id")) {
             return "write ${site_id}";
         }
-        if (name.equalsIgnoreCase("topic")) {
+        if (name.matches("(?i)topic(\\.\\d+\\.*)?")) {
             return setting.component().getType() == TopicTemplate.class
                     ? "write ${topic}"
                     : "only remote_topic replaces ${topic}";

@@ -14,6 +14,7 @@ import dev.mqttdq.message.TopicTemplate;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
@@ -45,8 +46,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param stripPrefix Leading topic levels to remove before {@code ${topic}} is substituted; {@code +} matches any
  *     level. {@code site/+/} turns {@code site/7/temp} into {@code temp}. Every {@code filter_topic} must start with
  *     it.
- * @param remoteTopic Topic at the remote; every {@code ${topic}} becomes the topic at the source. Applied when a
- *     message is sent.
+ * @param remoteTopic Topic at the remote. {@code ${topic}} becomes the topic at the source, {@code ${topic.3}} its
+ *     third level, and {@code ${topic.3..}} its levels from the third on. Applied when a message is sent.
  * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message
  *     is not lost.
  * @param maxInflight Maximum in-flight messages per connection. {@code auto} follows the link's bandwidth and
@@ -144,7 +145,22 @@ public record BridgeSettings(
 
     /** Maps a source topic to the topic at the remote. */
     public String remoteTopic(String topic) {
-        return remoteTopic.apply(stripPrefix == null ? topic : stripPrefix.strip(topic));
+        return remoteTopic.apply(stripped(topic));
+    }
+
+    /** Why {@link #remoteTopic(String)} has no result for a topic; null if it has. */
+    public @Nullable String remoteTopicProblem(String topic) {
+        return remoteTopic.requiresLevels() ? remoteTopic.problemWith(stripped(topic)) : null;
+    }
+
+    /** Maps all topics of a filter; see {@link TopicTemplate#applyToFilter}. */
+    public List<String> remoteTopics(String filter) {
+        return remoteTopic.applyToFilter(stripped(filter));
+    }
+
+    /** The topic without {@code strip_prefix}. */
+    public String stripped(String topic) {
+        return stripPrefix == null ? topic : stripPrefix.strip(topic);
     }
 
     /**

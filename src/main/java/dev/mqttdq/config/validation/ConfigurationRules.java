@@ -206,6 +206,7 @@ public final class ConfigurationRules {
                             prefix.value(),
                             "must be a prefix of every filter_topic, including " + filter.value()));
         }
+        checkLevels(bridge, path);
         List<TopicFilter> overlapping = bridge.filterTopic().overlapping();
         if (overlapping.isEmpty() || bridge.source().isListener()) {
             return;
@@ -221,6 +222,28 @@ public final class ConfigurationRules {
                     + bridge.source().key()
                     + ".proto_ver is " + bridge.source().protoVer().label()
                     + ": some brokers send such messages twice, and they are forwarded twice");
+        }
+    }
+
+    private void checkLevels(BridgeSettings bridge, String path) {
+        List<TopicFilter> filters = bridge.filterTopic().all();
+        boolean unbounded = bridge.unbatch()
+                || filters.stream().anyMatch(filter -> filter.value().endsWith("#"));
+        if (unbounded || findings.concern(path + ".filter_topic")) {
+            return;
+        }
+        int available = filters.stream()
+                .mapToInt(filter -> bridge.stripped(filter.delivered().value()).split("/", -1).length)
+                .max()
+                .orElse(0);
+        int level = bridge.remoteTopic().highestLevel();
+        if (level > available) {
+            String key = path + ".remote_topic";
+            findings.refuse(
+                    key,
+                    configuration.shown(key, bridge.remoteTopic().value()),
+                    "must not use level " + level + ": the topics of filter_topic end at level " + available
+                            + (bridge.stripPrefix() == null ? "" : ", counted after strip_prefix"));
         }
     }
 
@@ -241,11 +264,16 @@ public final class ConfigurationRules {
                             ? "a remote has the listener's own port, so change one of the two ports"
                             : "exclude them from one bridge with exclude_topic, or set site (or max_hops) there";
             String names = loop.bridges().stream().map(BridgeSettings::name).collect(Collectors.joining("', '"));
-            findings.refuse(
-                    path,
-                    configuration.shown(path, first.remoteTopic().value()),
-                    "must not create a loop: messages matching " + loop.topics() + " would circulate through '" + names
-                            + "'; " + advice);
+            if (loop.certain()) {
+                findings.refuse(
+                        path,
+                        configuration.shown(path, first.remoteTopic().value()),
+                        "must not create a loop: messages matching " + loop.topics() + " would circulate through '"
+                                + names + "'; " + advice);
+            } else {
+                findings.warn(path + " may create a loop: messages matching " + loop.topics() + " can return through '"
+                        + names + "'; " + advice);
+            }
         }
     }
 

@@ -209,7 +209,8 @@ final class GroupMistakes {
         boolean severalTopicsPerGroup = stored.contains("#") || stored.lastIndexOf("+") >= queue.groupLevels();
         return severalTopicsPerGroup
                 && bridge.filterTopic().all().stream()
-                        .map(filter -> TopicPattern.of(filter.delivered()).through(bridge, Integer.MAX_VALUE))
+                        .flatMap(filter ->
+                                TopicPattern.of(filter.delivered()).through(bridge, Integer.MAX_VALUE).stream())
                         .anyMatch(published ->
                                 !published.matching(queue.topicFilter()).isEmpty());
     }

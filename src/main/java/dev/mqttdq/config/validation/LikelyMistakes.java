@@ -12,7 +12,6 @@ import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.message.TopicTemplate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +26,9 @@ public final class LikelyMistakes {
     private static final String PADDED = " starts or ends with a space, which is part of the topic; remove it";
     private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
     private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
+    /** Text that ends with a separator, as in {@code site-${topic}}, is meant to join a level. */
+    private static final Pattern JOINED_TO_TOPIC = Pattern.compile("[\\p{L}\\p{N}]\\$\\{topic(\\.\\d+\\.\\.)?}");
+
     private static final Pattern FOREIGN_PLACEHOLDER =
             Pattern.compile("(?i)\\$[({]? *topic|\\$\\d|\\{[\\w. ]*+}|<topic>|%(?:topic|[ts])\\b");
 
@@ -103,6 +105,12 @@ public final class LikelyMistakes {
                     key
                             + " has a '*' or '>', which is not an MQTT wildcard; use + for one level, or # for all remaining levels");
         }
+        if (values.stream().anyMatch(filter -> filter.startsWith("!"))) {
+            String remedy = key.equals("topic_filter")
+                    ? "a queue has no exclusions"
+                    : "list such topics in exclude_topic, without the '!'";
+            findings.warn(key + " starts with '!', which is part of the topic and excludes nothing; " + remedy);
+        }
         if (values.stream().anyMatch(LikelyMistakes::isCommaList)) {
             findings.warn(key + " has a comma, which is part of the topic and does not separate filters"
                     + (!key.equals("topic_filter")
@@ -130,7 +138,11 @@ public final class LikelyMistakes {
         if (isPadded(topic)) {
             findings.warn(key + PADDED);
         }
-        if (topic.contains(TopicTemplate.PLACEHOLDER)
+        if (JOINED_TO_TOPIC.matcher(topic).find()) {
+            findings.warn(key + " has text directly before the topic, so both form one level; a / may be missing, as in"
+                    + " \"site/${topic}\"");
+        }
+        if (bridge.remoteTopic().hasPlaceholders()
                 || VariableReference.nameIn(topic).isPresent()) {
             return;
         }

@@ -3,6 +3,7 @@ package dev.mqttdq.config.validation;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.message.TopicFilter;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -18,6 +19,8 @@ import java.util.function.Predicate;
  */
 final class LoopFinder {
 
+    private static final int SAMPLE_ROUNDS = 20;
+
     private final List<BridgeSettings> bridges;
     private final Predicate<BrokerSettings> isListener;
     private final int longest;
@@ -31,8 +34,9 @@ final class LoopFinder {
     /**
      * @param bridges the bridges of the loop, in forwarding order
      * @param topics an example of the topics that loop
+     * @param certain false if rearranged levels may end the loop
      */
-    record Loop(List<BridgeSettings> bridges, String topics) {}
+    record Loop(List<BridgeSettings> bridges, String topics, boolean certain) {}
 
     private LoopFinder(Collection<BridgeSettings> all, Predicate<BrokerSettings> isListener) {
         this.isListener = isListener;
@@ -64,14 +68,15 @@ final class LoopFinder {
             found(way.subList(before, way.size()));
         } else if (!topics.isWithin(bridge.excluded()) && harmless.add(step)) {
             way.add(step);
-            TopicPattern published = topics.through(bridge, longest);
+            List<TopicPattern> published = topics.through(bridge, longest);
             bridges.stream()
                     .filter(next -> next.source().isListener()
                             ? isListener.test(bridge.remote())
                             : areOne(bridge.remote(), next.source()))
                     .filter(next -> !skipsOutputOf(bridge, next))
                     .forEach(next -> next.filterTopic().all().stream()
-                            .flatMap(filter -> published.matching(filter.delivered()).stream())
+                            .flatMap(filter -> published.stream()
+                                    .flatMap(pattern -> pattern.matching(filter.delivered()).stream()))
                             .forEach(taken -> follow(next, taken)));
             way.remove(way.size() - 1);
         }
@@ -94,9 +99,28 @@ final class LoopFinder {
     private void found(List<Step> round) {
         List<BridgeSettings> members =
                 round.stream().map(Step::bridge).distinct().toList();
-        boolean known = loops.stream().anyMatch(loop -> Set.copyOf(loop.bridges).equals(Set.copyOf(members)));
-        if (!known) {
-            loops.add(new Loop(members, round.get(0).topics().toString()));
+        boolean certain =
+                members.stream().noneMatch(bridge -> bridge.remoteTopic().selectsLevels()) || circulates(round);
+        Predicate<Loop> same = loop -> Set.copyOf(loop.bridges).equals(Set.copyOf(members));
+        loops.removeIf(loop -> certain && !loop.certain && same.test(loop));
+        if (loops.stream().noneMatch(same)) {
+            loops.add(new Loop(members, round.get(0).topics().toString(), certain));
         }
+    }
+
+    /** Patterns forget which levels are equal and how many there are, so a sample topic has to confirm the loop. */
+    private static boolean circulates(List<Step> round) {
+        String topic = round.get(0).topics().toString().replaceAll("[+#]", "x");
+        for (int step = 0; step < SAMPLE_ROUNDS * round.size() && topic.length() < TopicFilter.MAX_BYTES; step++) {
+            BridgeSettings bridge = round.get(step % round.size()).bridge();
+            boolean forwarded = bridge.filterTopic().matches(topic)
+                    && !bridge.excluded().matches(topic)
+                    && bridge.remoteTopicProblem(topic) == null;
+            if (!forwarded || bridge.batch().isEnabled() || bridge.unbatch()) {
+                return false;
+            }
+            topic = bridge.remoteTopic(topic);
+        }
+        return true;
     }
 }

@@ -9,6 +9,7 @@ import dev.mqttdq.config.settings.ProfileOverrides;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 
 /** Reports the settings that a cloud provider's profile does not support. */
 final class ProfileRules {
@@ -70,17 +71,24 @@ final class ProfileRules {
             // The provider does not see the topics inside a batch.
             return;
         }
-        // The shortest topic that a filter matches.
-        bridge.filterTopic()
-                .all()
-                .forEach(filter -> profile.refuses(
-                                bridge.remoteTopic(filter.value()
-                                        .replace("/#", "")
-                                        .replace('#', 'x')
-                                        .replace('+', 'x')),
-                                limits)
+        for (TopicFilter filter : bridge.filterTopic().all()) {
+            String topic = shortestTopic(bridge, filter);
+            if (bridge.remoteTopicProblem(topic) == null) {
+                profile.refuses(bridge.remoteTopic(topic), limits)
                         .ifPresent(why -> findings.warn(path + ".remote_topic: no message that matches "
-                                + filter.value() + " can be delivered: " + why)));
+                                + filter.value() + " can be delivered: " + why));
+            }
+        }
+    }
+
+    /** The shortest topic of a filter that has, if possible, the levels for the bridge's {@code remote_topic}. */
+    private static String shortestTopic(BridgeSettings bridge, TopicFilter filter) {
+        String topic = filter.value().replace("/#", "").replace('#', 'x').replace('+', 'x');
+        boolean canGrow = filter.value().endsWith("#") || bridge.unbatch();
+        while (canGrow && bridge.remoteTopicProblem(topic) != null) {
+            topic += "/x";
+        }
+        return topic;
     }
 
     private static void checkEmqxSession(String path, BridgeSettings bridge, Profile.Limits limits, Findings findings) {

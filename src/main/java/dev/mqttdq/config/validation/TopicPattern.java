@@ -40,11 +40,15 @@ record TopicPattern(List<String> levels) {
     }
 
     /** These topics as a bridge publishes them. A level that is concatenated with other text may become a wildcard. */
-    TopicPattern through(BridgeSettings bridge, int longest) {
+    List<TopicPattern> through(BridgeSettings bridge, int longest) {
+        List<String> published = bridge.batch().topic() != null
+                ? List.of(bridge.batch().topic())
+                : bridge.remoteTopics(bridge.unbatch() ? this + "/+/#" : toString());
+        return published.stream().map(topics -> parse(topics, longest)).toList();
+    }
+
+    private static TopicPattern parse(String topics, int longest) {
         List<String> published = new ArrayList<>();
-        String topics = bridge.batch().topic() != null
-                ? bridge.batch().topic()
-                : bridge.remoteTopic(bridge.unbatch() ? this + "/+/#" : toString());
         for (String level : topics.split("/", -1)) {
             if (level.length() > 1 && level.contains(ALL)) {
                 published.addAll(level.startsWith(ALL) ? List.of(ALL, ONE) : List.of(ONE, ALL));

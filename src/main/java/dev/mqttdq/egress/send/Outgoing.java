@@ -47,6 +47,10 @@ public sealed interface Outgoing {
             @Nullable Profile profile,
             boolean v5,
             long nowMillis) {
+        String missingLevel = settings.remoteTopicProblem(message.topic());
+        if (missingLevel != null) {
+            return new Impossible(DropReason.INVALID_TOPIC, missingLevel);
+        }
         String topic = settings.remoteTopic(message.topic());
         int topicBytes = OutboundPublish.utf8Length(topic);
         if (topicBytes > TopicFilter.MAX_BYTES) {
