@@ -191,6 +191,7 @@ public final class Dispatcher {
         counters.inflight.addAndGet(-messages.size());
         boolean subscribed = consumers.remove(consumer);
         countConsumers();
+        // A queue that is paused or stops offers no command, so the device has missed none.
         if (!paused) {
             redelivery.stopAwaitingFilter(consumer, cause);
         }
