@@ -56,9 +56,22 @@ public final class HoconEditor {
             if (value instanceof Map<?, ?> && present.get(key) instanceof Map<?, ?> nested) {
                 compare(path + ".", SettingsTree.map(nested), SettingsTree.map(value), edits);
             } else if (!value.equals(present.get(key))) {
-                edits.add(document -> document.withValueText(path, render(value)));
+                edits.add(document -> set(document, path, value));
             }
         });
+    }
+
+    private static ConfigDocument set(ConfigDocument document, String path, Object value) {
+        ConfigDocument edited = document.withValueText(path, render(value));
+        // The library double-spaces a block that it adds to an unindented object, but not one that replaces a value.
+        if (value instanceof Map<?, ?> && blankLines(edited) > blankLines(document)) {
+            return document.withValueText(path, "null").withValueText(path, render(value));
+        }
+        return edited;
+    }
+
+    private static long blankLines(ConfigDocument document) {
+        return document.render().lines().filter(String::isBlank).count();
     }
 
     private static String render(Object value) {
