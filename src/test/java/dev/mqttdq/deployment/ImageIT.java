@@ -216,8 +216,7 @@ class ImageIT {
     }
 
     private String documented(String start) {
-        return Stream.of("docs/install/container.md", "docs/install/upgrade-older.md")
-                .flatMap(page -> ManualPage.read(Path.of(page)).blocks("sh").stream())
+        return ManualPage.read(Path.of("docs/install/container.md")).blocks("sh").stream()
                 .filter(block -> block.startsWith(start))
                 .findFirst()
                 .orElseThrow();
