@@ -18,7 +18,7 @@ tests:
             exp_annotations:
               summary: A certificate (own) of remotes.cloud expires soon, or has expired
               description: Renew it. GET /status names the certificate and the date.
-              runbook: docs/operations/alerts.md#mqttdqcertificateexpiring
+              runbook: docs/reference/alerts.md#mqttdqcertificateexpiring
 
   - name: a service that is gone is told of, one of another kind is not
     interval: 1m
@@ -42,7 +42,7 @@ tests:
             exp_annotations:
               summary: mqtt-dq is down at a
               description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
-              runbook: docs/operations/alerts.md#mqttdqdown
+              runbook: docs/reference/alerts.md#mqttdqdown
 
   - name: where nobody tells of mqtt-dq any more, not even a target that fails, that is told of
     interval: 1m
@@ -58,7 +58,7 @@ tests:
             exp_annotations:
               summary: mqtt-dq is down
               description: Check the process and its log. Source brokers hold new messages only until their queues overflow or the sessions expire.
-              runbook: docs/operations/alerts.md#mqttdqdown
+              runbook: docs/reference/alerts.md#mqttdqdown
 
   - name: a volume that fills is told of hours before, one that is nearly full and stays so is not
     interval: 1m
@@ -76,7 +76,7 @@ tests:
             exp_annotations:
               summary: The volume of a will be full within four hours
               description: Enlarge the volume or reduce the backlog. When it is full, the source broker must hold new messages.
-              runbook: docs/operations/alerts.md#mqttdqvolumefills
+              runbook: docs/reference/alerts.md#mqttdqvolumefills
 
   - name: a remote that goes on refusing is told of, one that did so once or cannot be reached is not
     interval: 1m
@@ -95,7 +95,7 @@ tests:
             exp_annotations:
               summary: The remote of bridge refused is rejecting messages
               description: The affected topics are blocked, and the log names them. Allow them in the remote's ACL or add them to exclude_topic.
-              runbook: docs/operations/alerts.md#mqttdqremoterefuses
+              runbook: docs/reference/alerts.md#mqttdqremoterefuses
 
   - name: a message queue that fills is told of hours before where nobody consumes it
     interval: 1m
@@ -126,7 +126,7 @@ tests:
             exp_annotations:
               summary: Message queue left has no consumers and will be full within four hours
               description: Start consumers or raise the limits. At the limit, the oldest messages are dropped.
-              runbook: docs/operations/alerts.md#mqttdqqueuefills
+              runbook: docs/reference/alerts.md#mqttdqqueuefills
 
   - name: a bridge in error, disconnected or partial is told of after a while, a healthy one never
     interval: 1m
@@ -150,7 +150,7 @@ tests:
             exp_annotations:
               summary: Bridge broken has failed
               description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
-              runbook: docs/operations/alerts.md#mqttdqbridgeerror
+              runbook: docs/reference/alerts.md#mqttdqbridgeerror
       - {eval_time: 4m, alertname: MqttDqBridgeDisconnected}
       - eval_time: 6m
         alertname: MqttDqBridgeDisconnected
@@ -159,7 +159,7 @@ tests:
             exp_annotations:
               summary: Bridge down cannot connect to its remote
               description: Check the remote broker, the network and the credentials. Messages are queued up to queue.max_total_bytes.
-              runbook: docs/operations/alerts.md#mqttdqbridgedisconnected
+              runbook: docs/reference/alerts.md#mqttdqbridgedisconnected
       - {eval_time: 14m, alertname: MqttDqBridgePartial}
       - eval_time: 16m
         alertname: MqttDqBridgePartial
@@ -168,7 +168,7 @@ tests:
             exp_annotations:
               summary: Bridge half is degraded
               description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
-              runbook: docs/operations/alerts.md#mqttdqbridgepartial
+              runbook: docs/reference/alerts.md#mqttdqbridgepartial
 
   - name: a lost local subscription is told of, but not that of a disabled bridge
     interval: 1m
@@ -189,7 +189,7 @@ tests:
             exp_annotations:
               summary: Bridge lost is not subscribed at its source
               description: Check the source broker and the credentials before the session overflows or expires.
-              runbook: docs/operations/alerts.md#mqttdqlocaldisconnected
+              runbook: docs/reference/alerts.md#mqttdqlocaldisconnected
 
   - name: old messages and full partitions are told of
     interval: 1m
@@ -216,7 +216,7 @@ tests:
             exp_annotations:
               summary: The oldest message of bridge old is 1h 0m 0s old
               description: The remote is unreachable or too slow. If it is connected, raise max_inflight or pool_size.
-              runbook: docs/operations/alerts.md#mqttdqbacklogold
+              runbook: docs/reference/alerts.md#mqttdqbacklogold
       - eval_time: 10m
         alertname: MqttDqDiskHalfFull
         exp_alerts:
@@ -224,7 +224,7 @@ tests:
             exp_annotations:
               summary: Partition 0 of bridge full is 95% full
               description: Restore throughput or raise queue.max_total_bytes. At 100%, the oldest messages are dropped.
-              runbook: docs/operations/alerts.md#mqttdqdiskhalffull
+              runbook: docs/reference/alerts.md#mqttdqdiskhalffull
       - eval_time: 10m
         alertname: MqttDqDiskAlmostFull
         exp_alerts:
@@ -232,7 +232,7 @@ tests:
             exp_annotations:
               summary: Partition 0 of bridge full is 95% full
               description: Raise queue.max_total_bytes now, or the oldest messages will be dropped.
-              runbook: docs/operations/alerts.md#mqttdqdiskalmostfull
+              runbook: docs/reference/alerts.md#mqttdqdiskalmostfull
 
   - name: drops are told of, a purge is not
     interval: 1m
@@ -253,7 +253,7 @@ tests:
             exp_annotations:
               summary: Bridge quiet is dropping its oldest messages
               description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
-              runbook: docs/operations/alerts.md#mqttdqoverflow
+              runbook: docs/reference/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqOverflow
         exp_alerts:
@@ -261,7 +261,7 @@ tests:
             exp_annotations:
               summary: Bridge b is dropping its oldest messages
               description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
-              runbook: docs/operations/alerts.md#mqttdqoverflow
+              runbook: docs/reference/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqDropped
         exp_alerts:
@@ -269,7 +269,7 @@ tests:
             exp_annotations:
               summary: Bridge b is dropping messages (expired)
               description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
-              runbook: docs/operations/alerts.md#mqttdqdropped
+              runbook: docs/reference/alerts.md#mqttdqdropped
 
   - name: what was lost before the first scrape is told of, and so are messages that the remote does not take
     interval: 1m
@@ -290,7 +290,7 @@ tests:
             exp_annotations:
               summary: Bridge b is dropping messages (corrupt)
               description: Search the log for mqtt_dq_publish_dropped or for corrupt files.
-              runbook: docs/operations/alerts.md#mqttdqdropped
+              runbook: docs/reference/alerts.md#mqttdqdropped
       - {eval_time: 20m, alertname: MqttDqDropped}
       - {eval_time: 14m, alertname: MqttDqDeadLetters}
       - eval_time: 16m
@@ -300,7 +300,7 @@ tests:
             exp_annotations:
               summary: Bridge b has 2 dead letters
               description: Inspect them in the web UI, fix the cause, then resend or delete them.
-              runbook: docs/operations/alerts.md#mqttdqdeadletters
+              runbook: docs/reference/alerts.md#mqttdqdeadletters
 
   - name: a refused configuration and a slow disk are told of
     interval: 1m
@@ -327,7 +327,7 @@ tests:
             exp_annotations:
               summary: Instance a rejected its new configuration
               description: The previous configuration is still active. Fix the problems listed by GET /status.
-              runbook: docs/operations/alerts.md#mqttdqconfigrejected
+              runbook: docs/reference/alerts.md#mqttdqconfigrejected
       - eval_time: 25m
         alertname: MqttDqSlowDisk
         exp_alerts:
@@ -335,7 +335,7 @@ tests:
             exp_annotations:
               summary: Write latency of bridge slow exceeds one second
               description: Use a faster disk, or set queue.sync = os if a power failure may lose the latest messages.
-              runbook: docs/operations/alerts.md#mqttdqslowdisk
+              runbook: docs/reference/alerts.md#mqttdqslowdisk
   - name: of several instances the one in trouble is told of, once
     interval: 1m
     input_series:
@@ -351,7 +351,7 @@ tests:
             exp_annotations:
               summary: Bridge shared has failed
               description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
-              runbook: docs/operations/alerts.md#mqttdqbridgeerror
+              runbook: docs/reference/alerts.md#mqttdqbridgeerror
 
   - name: a message queue in trouble is told of, once and with the right words
     interval: 1m
@@ -385,7 +385,7 @@ tests:
             exp_annotations:
               summary: Message queue lost is not subscribed at the local broker
               description: Check the queue's problem and the broker before the session overflows or expires.
-              runbook: docs/operations/alerts.md#mqttdqqueuelocaldisconnected
+              runbook: docs/reference/alerts.md#mqttdqqueuelocaldisconnected
       - eval_time: 6m
         alertname: MqttDqQueueProblem
         exp_alerts:
@@ -393,7 +393,7 @@ tests:
             exp_annotations:
               summary: Message queue full-disk has a problem
               description: Fix the cause shown in the web UI or in the queues health entry, such as a full disk.
-              runbook: docs/operations/alerts.md#mqttdqqueueproblem
+              runbook: docs/reference/alerts.md#mqttdqqueueproblem
       - eval_time: 6m
         alertname: MqttDqQueueSilent
         exp_alerts:
@@ -401,7 +401,7 @@ tests:
             exp_annotations:
               summary: 2 subscribers of message queue misunderstood receive nothing
               description: Their topic filter differs from the queue's. Correct or omit it in the subscription.
-              runbook: docs/operations/alerts.md#mqttdqqueuesilent
+              runbook: docs/reference/alerts.md#mqttdqqueuesilent
 
   - name: a message queue whose subscribers do nothing is told of, a busy one and one without subscribers are not
     interval: 1m
@@ -433,7 +433,7 @@ tests:
             exp_annotations:
               summary: Message queue stalled is stalled; its oldest message is 30m 0s old
               description: Consumers are connected but acknowledge nothing. Check whether they hang, reject messages or limit the packet size.
-              runbook: docs/operations/alerts.md#mqttdqqueuestalled
+              runbook: docs/reference/alerts.md#mqttdqqueuestalled
 
   - name: a queue that nobody consumes is told of late
     interval: 1m
@@ -459,7 +459,7 @@ tests:
             exp_annotations:
               summary: Message queue left has no consumers
               description: Start a consumer before the messages expire, or delete the queue.
-              runbook: docs/operations/alerts.md#mqttdqqueuenotconsumed
+              runbook: docs/reference/alerts.md#mqttdqqueuenotconsumed
 
   - name: a message queue near one of its limits and one that drops are told of
     interval: 1m
@@ -492,12 +492,12 @@ tests:
             exp_annotations:
               summary: Message queue many is at 95% of its limit
               description: Add consumers or raise the limit. At 100%, the oldest messages are dropped.
-              runbook: docs/operations/alerts.md#mqttdqqueuealmostfull
+              runbook: docs/reference/alerts.md#mqttdqqueuealmostfull
           - exp_labels: {severity: warning, instance: a, queue: large}
             exp_annotations:
               summary: Message queue large is at 95% of its limit
               description: Add consumers or raise the limit. At 100%, the oldest messages are dropped.
-              runbook: docs/operations/alerts.md#mqttdqqueuealmostfull
+              runbook: docs/reference/alerts.md#mqttdqqueuealmostfull
       # Lost before the first scrape, as when damaged files were opened.
       - eval_time: 4m
         alertname: MqttDqQueueDropped
@@ -506,7 +506,7 @@ tests:
             exp_annotations:
               summary: Message queue large is dropping messages
               description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
-              runbook: docs/operations/alerts.md#mqttdqqueuedropped
+              runbook: docs/reference/alerts.md#mqttdqqueuedropped
       - eval_time: 12m
         alertname: MqttDqQueueDropped
         exp_alerts:
@@ -514,7 +514,7 @@ tests:
             exp_annotations:
               summary: Message queue many is dropping messages
               description: Check the log for the cause, which is a limit, max_deliveries, a missing key or a corrupt file.
-              runbook: docs/operations/alerts.md#mqttdqqueuedropped
+              runbook: docs/reference/alerts.md#mqttdqqueuedropped
 
   - name: a listener that is down, full or attacked is told of
     interval: 1m
@@ -539,7 +539,7 @@ tests:
             exp_annotations:
               summary: The listener of a is down
               description: Check the log for a port conflict or an invalid SSL bundle. The listener retries every 5 s.
-              runbook: docs/operations/alerts.md#mqttdqlistenerdown
+              runbook: docs/reference/alerts.md#mqttdqlistenerdown
       - eval_time: 20m
         alertname: MqttDqListenerRefusesLogins
         exp_alerts:
@@ -547,7 +547,7 @@ tests:
             exp_annotations:
               summary: The listener of b has many authentication failures
               description: The log names the clients. Correct their passwords, or block brute-force attempts.
-              runbook: docs/operations/alerts.md#mqttdqlistenerrefuseslogins
+              runbook: docs/reference/alerts.md#mqttdqlistenerrefuseslogins
       - eval_time: 20m
         alertname: MqttDqListenerFull
         exp_alerts:
@@ -555,7 +555,7 @@ tests:
             exp_annotations:
               summary: The listener of b is at or near its connection limit
               description: Raise the heap, the file descriptor limit or listener.max_connections. After a refusal, mqtt-dq status names which.
-              runbook: docs/operations/alerts.md#mqttdqlistenerfull
+              runbook: docs/reference/alerts.md#mqttdqlistenerfull
 
   - name: lasting refusals and orphans alert, and a single refusal does not
     interval: 1m
@@ -578,7 +578,7 @@ tests:
             exp_annotations:
               summary: The listener of b keeps refusing published messages
               description: The status and the log name the client, the topic and the remedy.
-              runbook: docs/operations/alerts.md#mqttdqlistenerrefusespublishes
+              runbook: docs/reference/alerts.md#mqttdqlistenerrefusespublishes
       - eval_time: 70m
         alertname: MqttDqOrphanedQueue
         exp_alerts:
@@ -586,7 +586,7 @@ tests:
             exp_annotations:
               summary: Instance b has the queue of a removed bridge
               description: Run the status command to count its messages. To deliver them, restore the bridge or name it in renamed_from.
-              runbook: docs/operations/alerts.md#mqttdqorphanedqueue
+              runbook: docs/reference/alerts.md#mqttdqorphanedqueue
 
   - name: a canary alerts after failing for 15 minutes, and not if it is only unverified
     interval: 1m
@@ -604,7 +604,7 @@ tests:
             exp_annotations:
               summary: Canary messages through bridge up do not arrive
               description: Run mqtt-dq verify with this bridge and topic to see the cause.
-              runbook: docs/operations/alerts.md#mqttdqcanaryfailed
+              runbook: docs/reference/alerts.md#mqttdqcanaryfailed
 
   - name: lasting engine faults alert, and a takeover or rolling update does not
     interval: 1m
@@ -641,7 +641,7 @@ tests:
             exp_annotations:
               summary: Instance cut cannot use Kafka
               description: Fix the cause in cluster.engine_problems of GET /status. If all instances are affected, source brokers must hold new messages.
-              runbook: docs/operations/alerts.md#mqttdqengineunavailable
+              runbook: docs/reference/alerts.md#mqttdqengineunavailable
       - eval_time: 20m
         alertname: MqttDqEngineSlotUnowned
         exp_alerts:
@@ -649,7 +649,7 @@ tests:
             exp_annotations:
               summary: Instance a sees slots without an owner
               description: Their bridges and queues are stopped. Check cluster.engine_problems of GET /status, and look for restarting instances.
-              runbook: docs/operations/alerts.md#mqttdqengineslotunowned
+              runbook: docs/reference/alerts.md#mqttdqengineslotunowned
       - eval_time: 20m
         alertname: MqttDqEngineSlowCommits
         exp_alerts:
@@ -657,7 +657,7 @@ tests:
             exp_annotations:
               summary: Kafka commits of a average over 250 ms
               description: This limits intake. Check Kafka's disks, its replication and the network.
-              runbook: docs/operations/alerts.md#mqttdqengineslowcommits
+              runbook: docs/reference/alerts.md#mqttdqengineslowcommits
       - eval_time: 20m
         alertname: MqttDqEngineWarnings
         exp_alerts:
@@ -665,7 +665,7 @@ tests:
             exp_annotations:
               summary: The Kafka engine of a has lasting warnings
               description: Fix the topics or differing configurations listed in cluster.engine_problems of GET /status.
-              runbook: docs/operations/alerts.md#mqttdqenginewarnings
+              runbook: docs/reference/alerts.md#mqttdqenginewarnings
 
   - name: counts that a new owner inherits are not new drops
     interval: 1m
@@ -736,7 +736,7 @@ tests:
             exp_annotations:
               summary: b receives no status messages from the sites
               description: Run mqtt-dq fleet to see the cause. The other site alerts use outdated figures meanwhile.
-              runbook: docs/operations/alerts.md#mqttdqfleetdisconnected
+              runbook: docs/reference/alerts.md#mqttdqfleetdisconnected
       - eval_time: 16m
         alertname: MqttDqSiteOffline
         exp_alerts:
@@ -744,7 +744,7 @@ tests:
             exp_annotations:
               summary: Site gone is offline
               description: Check the site's power and network link. While its service runs, it queues messages up to its limits.
-              runbook: docs/operations/alerts.md#mqttdqsiteoffline
+              runbook: docs/reference/alerts.md#mqttdqsiteoffline
       - eval_time: 16m
         alertname: MqttDqSiteStale
         exp_alerts:
@@ -752,7 +752,7 @@ tests:
             exp_annotations:
               summary: Site quiet is marked online but does not report
               description: Check the site's link, and that its notify.interval_s is below fleet.stale_after_s.
-              runbook: docs/operations/alerts.md#mqttdqsitestale
+              runbook: docs/reference/alerts.md#mqttdqsitestale
       - eval_time: 16m
         alertname: MqttDqSiteBridgeUnhealthy
         exp_alerts:
@@ -760,7 +760,7 @@ tests:
             exp_annotations:
               summary: Bridge up of site slow is not ok
               description: Run mqtt-dq fleet to see the reason.
-              runbook: docs/operations/alerts.md#mqttdqsitebridgeunhealthy
+              runbook: docs/reference/alerts.md#mqttdqsitebridgeunhealthy
       - eval_time: 16m
         alertname: MqttDqSiteBacklogOld
         exp_alerts:
@@ -768,7 +768,7 @@ tests:
             exp_annotations:
               summary: Site slow is over ten minutes behind on bridge up
               description: Check the site's link, and run mqtt-dq top there to find its heaviest topics.
-              runbook: docs/operations/alerts.md#mqttdqsitebacklogold
+              runbook: docs/reference/alerts.md#mqttdqsitebacklogold
       - eval_time: 16m
         alertname: MqttDqSiteDeadLetters
         exp_alerts:
@@ -776,7 +776,7 @@ tests:
             exp_annotations:
               summary: Bridge up of site slow has dead letters
               description: Fix the cause at the site, then resend or delete the dead letters.
-              runbook: docs/operations/alerts.md#mqttdqsitedeadletters
+              runbook: docs/reference/alerts.md#mqttdqsitedeadletters
 
   - name: a site has a problem and its disk fills
     interval: 1m
@@ -801,7 +801,7 @@ tests:
             exp_annotations:
               summary: Site ship needs attention
               description: Run mqtt-dq fleet to see the cause, such as a rejected configuration, an expiring certificate or low disk space.
-              runbook: docs/operations/alerts.md#mqttdqsiteneedsattention
+              runbook: docs/reference/alerts.md#mqttdqsiteneedsattention
       - eval_time: 20m
         alertname: MqttDqSiteVolumeFills
         exp_alerts:
@@ -809,7 +809,7 @@ tests:
             exp_annotations:
               summary: A volume of site ship will be full within a day
               description: Restore the site's throughput, or free some of its disk space.
-              runbook: docs/operations/alerts.md#mqttdqsitevolumefills
+              runbook: docs/reference/alerts.md#mqttdqsitevolumefills
 
   - name: a Pending replica raises an alert, and a scale-down does not
     interval: 1m
@@ -831,7 +831,7 @@ tests:
             exp_annotations: &missing
               summary: A replica of dq is not running
               description: Check the pods with kubectl describe. The backlog and the message queues of that replica are unavailable.
-              runbook: docs/operations/alerts.md#mqttdqreplicamissing
+              runbook: docs/reference/alerts.md#mqttdqreplicamissing
           - exp_labels: {severity: critical, job: dq, namespace: single}
             exp_annotations: *missing
 
@@ -848,7 +848,7 @@ tests:
             exp_annotations:
               summary: A removed replica of dq still holds messages or a broker session
               description: Keep its volume, and raise replicaCount again until its backlog has drained. GET /status names the replica.
-              runbook: docs/operations/alerts.md#mqttdqreplicanotdrained
+              runbook: docs/reference/alerts.md#mqttdqreplicanotdrained
 
   - name: absent devices raise no alert, but dead letters and a stuck message do
     interval: 1m

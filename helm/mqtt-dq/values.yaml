@@ -179,8 +179,8 @@ secrets:
 
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Volume size. To calculate it, see docs/operations/disk-sizing.md. To change it, see
-  # docs/install/kubernetes.md#resize-the-volumes
+  # Volume size. To calculate it, see docs/production.md#disk-sizing. To change it, see
+  # docs/install/kubernetes-recipes.md#resize-the-volumes
   size: 10Gi
   # Defaults to the cluster's default StorageClass.
   storageClassName: ""
@@ -203,7 +203,7 @@ service:
   # CIDR blocks that may connect, if the type is LoadBalancer. An empty list allows all.
   loadBalancerSourceRanges: []
 
-# HTTPS on the ports 8080 and 8081, with the disk engine. See docs/install/kubernetes.md#https
+# HTTPS on the ports 8080 and 8081, with the disk engine. See docs/install/kubernetes-recipes.md#https
 https:
   # Secret with tls.crt and tls.key. New connections use a renewed certificate. Empty disables HTTPS.
   secretName: ""

@@ -47,7 +47,7 @@
 {{- $same := eq (toJson ($old | default "")) (toJson ($new | default "")) }}
 {{- if eq $key "size" }}{{ $same = eq (include "mqtt-dq.bytes" $old) (include "mqtt-dq.bytes" $new) }}{{ end }}
 {{- if not $same }}
-{{- fail (printf "persistence.%s cannot change from %s to %s: the volume claim template of a StatefulSet is immutable. See docs/install/kubernetes.md#resize-the-volumes" $key (toJson $old) (toJson $new)) }}
+{{- fail (printf "persistence.%s cannot change from %s to %s: the volume claim template of a StatefulSet is immutable. See docs/install/kubernetes-recipes.md#resize-the-volumes" $key (toJson $old) (toJson $new)) }}
 {{- end }}
 {{- end }}
 {{- else }}
@@ -87,7 +87,7 @@
 {{- define "mqtt-dq.validateKafka" -}}
 {{- $name := include "mqtt-dq.fullname" . }}
 {{- $backlog := .Values.engine.diskBacklog }}
-{{- $see := "See docs/install/kubernetes.md#migrate-to-kafka" }}
+{{- $see := "See docs/install/kubernetes-recipes.md#migrate-to-kafka" }}
 {{- if not (.Values.engine.kafka).bootstrapServers }}
 {{- fail "engine.kafka.bootstrapServers is required if engine.type is kafka." }}
 {{- else if .Values.cluster.enabled }}

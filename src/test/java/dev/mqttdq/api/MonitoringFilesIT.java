@@ -135,7 +135,7 @@ class MonitoringFilesIT {
     @Test
     void everyAlertIsExplained() throws Exception {
         String rules = Files.readString(FOLDER.resolve("alerts.yaml"));
-        String page = Files.readString(Path.of("docs/operations/alerts.md"));
+        String page = Files.readString(Path.of("docs/reference/alerts.md"));
 
         assertThat(find(Pattern.compile("(?m)^### (MqttDq\\w+)"), page))
                 .isEqualTo(find(Pattern.compile("- alert: (\\w+)"), rules));

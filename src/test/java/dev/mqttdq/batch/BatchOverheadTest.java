@@ -63,7 +63,7 @@ class BatchOverheadTest {
                 / MESSAGES);
         Stream.of(1, 10, 100).forEach(size -> computed.add(batched(messages, size) / MESSAGES));
 
-        String line = ManualPage.read(Path.of("docs/internals/batched-links.md"))
+        String line = ManualPage.read(Path.of("docs/performance.md"))
                 .text()
                 .lines()
                 .filter(each -> each.startsWith("| " + row + " |"))

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each broker with its default limits, as source and as remote; {@code docs/install/broker-compatibility.md} has the
+ * Each broker with its default limits, as source and as remote; {@code docs/install/platforms.md} has the
  * results.
  */
 @Tag("system")

@@ -54,7 +54,7 @@ class InstallExamplesTest {
 
     @Test
     void deviceValuesHoldAValidConfiguration() throws IOException {
-        String values = ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml").stream()
+        String values = ManualPage.read(Path.of("docs/install/kubernetes-recipes.md")).blocks("yaml").stream()
                 .filter(block -> block.contains("passwordFile"))
                 .findFirst()
                 .orElseThrow();
@@ -70,7 +70,7 @@ class InstallExamplesTest {
     void replicaAndKafkaValuesRenderOfflineWithoutGeneratedSecrets() throws IOException {
         List<String> blocks =
                 ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml");
-        String kafka = blocks.stream()
+        String kafka = ManualPage.read(Path.of("docs/install/kubernetes-recipes.md")).blocks("yaml").stream()
                 .filter(block -> block.contains("type: kafka"))
                 .findFirst()
                 .orElseThrow();
@@ -128,7 +128,7 @@ class InstallExamplesTest {
     @Test
     @RequiresPrograms({"helm", "timeout"})
     void localClusterGetsTheBuiltImageALoginAndTheConfiguration() throws IOException {
-        List<String> commands = ManualPage.read(Path.of("docs/install/kubernetes.md"))
+        List<String> commands = ManualPage.read(Path.of("docs/install/kubernetes-recipes.md"))
                 .blocks("sh")
                 .get(0)
                 .lines()

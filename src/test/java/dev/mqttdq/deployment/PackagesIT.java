@@ -175,7 +175,12 @@ class PackagesIT {
         assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf")).endsWith("# edited\n");
         assertThat(run(0, files)).isEqualTo(before);
 
-        run(0, ManualPage.read(Path.of("docs/install/systemd.md")).blocks("sh").get(2));
+        run(
+                0,
+                ManualPage.read(Path.of("docs/install/systemd.md"))
+                        .section("Permissions")
+                        .blocks("sh")
+                        .get(0));
         assertOnlyTheConfigurationIsWritable();
         run(0, "dpkg --purge mqtt-dq; test ! -e /etc/mqtt-dq");
     }

@@ -291,7 +291,7 @@ class KubernetesIT {
     @RequiresPrograms({"mosquitto_passwd", "mosquitto_pub", "mosquitto_sub"})
     void deviceValuesDeliverACommandAndSettingsWithoutEffectFailTheTest(Kubelet kubelet) {
         // This cluster has its own image and broker, and no certificate for the listener.
-        String values = ManualPage.read(Path.of("docs/install/kubernetes.md")).blocks("yaml").stream()
+        String values = ManualPage.read(Path.of("docs/install/kubernetes-recipes.md")).blocks("yaml").stream()
                 .filter(block -> block.contains("passwordFile"))
                 .findFirst()
                 .orElseThrow()

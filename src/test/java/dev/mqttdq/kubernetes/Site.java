@@ -46,7 +46,8 @@ final class Site {
     /** The commands under a heading of the manual, for this namespace. */
     String documented(String heading) {
         Matcher block = Pattern.compile("(?s)\n###? " + heading + "\n.*?```sh\n(.*?)```")
-                .matcher(Shell.read(Path.of("docs/install/kubernetes.md")));
+                .matcher(Shell.read(Path.of("docs/install/kubernetes.md"))
+                        + Shell.read(Path.of("docs/install/kubernetes-recipes.md")));
         assertThat(block.find()).as(heading).isTrue();
         return block.group(1).replaceAll("(-n|namespace) mqtt-dq", "$1 " + namespace);
     }

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ConsumerExamplesIT {
 
-    private static final ManualPage PAGE = ManualPage.read(Path.of("docs/queues/client-examples.md"));
+    private static final ManualPage PAGE = ManualPage.read(Path.of("docs/queues/consuming.md"));
 
     @TempDir
     Path directory;

@@ -3,6 +3,7 @@ package dev.mqttdq.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.UserShell;
@@ -18,19 +19,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the guide to supporting a device as written, except for port numbers. */
 @Tag("slow")
 @Tag("ci")
-@RequiresPrograms({"bash", "mosquitto_passwd", "mosquitto_sub"})
+@RequiresPrograms({"bash", "mosquitto", "mosquitto_passwd", "mosquitto_sub"})
 class DeviceSupportGuideIT {
 
     @Test
     void commandsWorkAsWritten(@TempDir Path directory) throws Exception {
         int port = Ports.free();
         int apiPort = Ports.free();
-        ManualPage written = ManualPage.read(Path.of("docs/queues/device-support.md"));
-        ManualPage page = new ManualPage(written.file(), written.text().replace("1884", "" + port));
+        ManualPage written = ManualPage.read(Path.of("docs/queues/device-commands.md"));
+        ManualPage guide = new ManualPage(written.file(), written.text().replace("1884", "" + port));
+        ManualPage page = guide.section("Supporting a device");
         List<String> steps = page.blocks("sh");
         assertThat(steps).hasSize(6);
-        Files.writeString(
-                directory.resolve("support.conf"), page.blocks("hocon").get(0));
         Map<String, String> environment = Map.of(
                 "SPRING_SECURITY_USER_PASSWORD",
                 "password",
@@ -38,11 +38,17 @@ class DeviceSupportGuideIT {
                 "" + apiPort,
                 "MANAGEMENT_SERVER_PORT",
                 "" + Ports.free());
-        try (UserShell shell = new UserShell(directory, environment)) {
+        try (Mosquitto broker = Mosquitto.started();
+                UserShell shell = new UserShell(directory, environment)) {
+            Files.writeString(
+                    directory.resolve("support.conf"),
+                    guide.blocks("hocon").get(0).replace("localhost:1883", broker.address())
+                            + page.blocks("conf").get(0));
             shell.startJobs(steps.get(0));
             await().atMost(Duration.ofMinutes(2)).until(() -> Ports.accepts(apiPort) && Ports.accepts(port));
 
-            assertThat(shell.run("mqtt-dq status")).doesNotContain("Warning");
+            assertThat(shell.run("until mqtt-dq status > /dev/null; do sleep 1; done; mqtt-dq status"))
+                    .doesNotContain("Warning");
             shell.run(steps.get(1));
             await().untilAsserted(() -> assertThat(withoutTimes(shell.run(steps.get(2))))
                     .isEqualTo(withoutTimes(page.blocks("text").get(0))));

@@ -45,6 +45,22 @@ public record ManualPage(Path file, String text) {
                 .toList();
     }
 
+    /** The part from a second-level heading to the next one. */
+    public ManualPage section(String heading) {
+        int start = text.indexOf("\n## " + heading + "\n");
+        if (start < 0) {
+            throw new IllegalArgumentException(file + " has no section '" + heading + "'");
+        }
+        int end = text.indexOf("\n## ", start + 1);
+        return new ManualPage(file, text.substring(start, end < 0 ? text.length() : end));
+    }
+
+    /** The part that precedes a second-level heading. */
+    ManualPage before(String heading) {
+        return new ManualPage(
+                file, text.substring(0, text.indexOf(section(heading).text())));
+    }
+
     /** Targets of relative links, as paths from the project root with an optional anchor. */
     List<String> links() {
         return inProse(LINK)

@@ -34,7 +34,7 @@ class ManualTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"grafana", "helm", "k8s", "systemd", "bench", "src/main"})
+    @ValueSource(strings = {"grafana", "helm", "k8s", "systemd", "bench", "packaging", "compose.yaml", "src/main"})
     void referencesToTheManualResolve(String directory) throws IOException {
         try (Stream<Path> files = Files.walk(Path.of(directory))) {
             assertThat(files.filter(Files::isRegularFile)
@@ -79,8 +79,9 @@ class ManualTest {
     }
 
     @Test
-    void deliveryGuaranteesExplainEveryDropReason() {
-        String page = ManualPage.read(Path.of("docs/delivery-guarantees.md")).text();
+    void theLossTablesExplainEveryDropReason() {
+        String page = ManualPage.read(Path.of("docs/reference/loss-and-duplicates.md"))
+                .text();
 
         assertThat(EnumSet.complementOf(EnumSet.of(DropReason.LIMIT, DropReason.KEY_FAILED)))
                 .as("reasons other than those that queues only count as dropped")

@@ -120,14 +120,14 @@ class OperationsIT {
         await().until(() ->
                 service.json("/bridges/to-cloud/top").at("/topics/0/bytes").asLong(0) == 200_032);
 
-        assertThat(shell.run(block(ManualPage.read(Path.of("docs/operations/traffic.md")), "sh", " top ")))
+        assertThat(shell.run(block(ManualPage.read(Path.of("docs/operations/monitoring.md")), "sh", " top ")))
                 .containsPattern(
                         "BYTES +SHARE +PER-DAY +MESSAGES +TOPIC\\n195.3KB +\\d+% +\\S+ +2 +devices/3/camera\\n");
     }
 
     @Test
     void tailPrintsMatchingMessages() throws Exception {
-        String command = block(ManualPage.read(Path.of("docs/operations/traffic.md")), "sh", " tail ");
+        String command = block(ManualPage.read(Path.of("docs/operations/monitoring.md")), "sh", " tail ");
         FutureTask<String> tail = new FutureTask<>(() -> shell.run(command));
         new Thread(tail).start();
         try (Publisher publisher = Publisher.to(local)) {

@@ -29,19 +29,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the same Paho client at mosquitto, and at the service with the device guide's file. The results are equal,
- * unless the guide's table lists the difference.
+ * unless the reference's table lists the difference.
  */
 @Tag("slow")
 class PlainBrokerComparisonIT {
 
     private static final ManualPage GUIDE = ManualPage.read(Path.of("docs/queues/device-commands.md"));
+    private static final ManualPage RULES = ManualPage.read(Path.of("docs/reference/device-behaviour.md"));
     private static final String USUAL = "3 persistent cmd/#";
     private static final int OUTAGE_SECONDS = 70;
 
     /** @param commands a pattern for those that ran, with their repeats */
     private record Result(String commands, List<String> readings, boolean will) {}
 
-    /** @param row how the guide's table names it */
+    /** @param row how the reference's table names it */
     private record Difference(String row, Result expected) {}
 
     private record Situation(
@@ -479,7 +480,7 @@ class PlainBrokerComparisonIT {
         void compare() {
             Result expected = situation.atBroker;
             if (isAtService() && situation.difference != null) {
-                assertThat(GUIDE.text()).contains("\n| " + situation.difference.row);
+                assertThat(RULES.text()).contains("\n| " + situation.difference.row);
                 expected = situation.difference.expected;
             }
             List<String> commands = device.commands();

@@ -238,7 +238,7 @@ class TutorialsIT {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
             ports.put("1883", broker.port());
-            ManualPage page = withFreePorts("docs/queues/device-commands.md");
+            ManualPage page = withFreePorts("docs/queues/device-commands.md").before("Supporting a device");
             List<String> steps = page.blocks("sh");
             assertThat(steps).hasSize(5);
             Files.writeString(directory.resolve("pump.c"), page.blocks("c").get(0));
@@ -253,7 +253,8 @@ class TutorialsIT {
             assertThat(shell.run(steps.get(2))).isEqualTo(page.blocks("text").get(0));
             assertThat(shell.run(steps.get(3))).isEqualTo(page.blocks("text").get(1));
             assertThat(shell.run(steps.get(4))).isEqualTo(page.blocks("text").get(2));
-            assertThat(shell.run(withFreePorts("docs/queues/message-groups.md")
+            assertThat(shell.run(withFreePorts("docs/queues/managing.md")
+                            .section("Message groups")
                             .blocks("sh")
                             .get(0)))
                     .containsPattern("(?m)^devices/pump-4 +1 .* 0$");
@@ -264,12 +265,18 @@ class TutorialsIT {
     @Tag("slow")
     void sendingCommands() throws Exception {
         Programs.require("jq");
-        try (UserShell shell = shell()) {
+        try (Mosquitto broker = Mosquitto.started();
+                UserShell shell = shell()) {
+            ports.put("1883", broker.port());
+            String devices = withFreePorts("docs/queues/device-commands.md")
+                    .blocks("hocon")
+                    .get(0);
             ManualPage page = withFreePorts("docs/queues/sending-commands.md");
             List<String> steps = page.blocks("sh");
             assertThat(steps).hasSize(4);
             Files.writeString(
-                    directory.resolve("sender.conf"), page.blocks("hocon").get(0));
+                    directory.resolve("sender.conf"),
+                    devices + page.blocks("conf").get(0));
             shell.startJobs(steps.get(0));
             await().until(() -> Ports.accepts(port("1884")));
             shell.run(steps.get(1));
@@ -306,7 +313,7 @@ class TutorialsIT {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
             fillQueues(broker, shell);
-            ManualPage page = withFreePorts("docs/queues/client-examples.md");
+            ManualPage page = withFreePorts("docs/queues/consuming.md").section("Consumer examples");
             Files.writeString(directory.resolve(file), page.blocks(language).get(0));
             String command = page.blocks("sh").stream()
                     .filter(block -> block.contains(file))

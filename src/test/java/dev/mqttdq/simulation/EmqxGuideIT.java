@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class EmqxGuideIT {
 
-    private static final ManualPage GUIDE = ManualPage.read(Path.of("docs/install/local-broker.md"));
+    private static final ManualPage GUIDE = ManualPage.read(Path.of("docs/migration/from-emqx.md"));
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int BACKLOG = 6_000;
 

@@ -105,7 +105,7 @@ class EmqxScenariosTest {
 
     @Test
     void theSettingsOfTheManualKeepALongBacklog() {
-        Config manual = ConfigFactory.parseString(ManualPage.read(Path.of("docs/install/local-broker.md"))
+        Config manual = ConfigFactory.parseString(ManualPage.read(Path.of("docs/migration/from-emqx.md"))
                 .blocks("ini")
                 .get(0));
         local.maxQueueLength = manual.getInt("mqtt.max_mqueue_len");
@@ -275,7 +275,7 @@ class EmqxScenariosTest {
     @CsvSource({"'', 2000", "mq.enable = auto, 0", "mq.auto_create.lastvalue = {}, 1"})
     void aQueueOfTheBrokerNeedsTheSettingsOfTheManual(String leftAtDefault, int expected) {
         Config settings =
-                ConfigFactory.parseString(ManualPage.read(Path.of("docs/install/local-broker.md"))
+                ConfigFactory.parseString(ManualPage.read(Path.of("docs/migration/from-emqx.md"))
                                 .blocks("ini")
                                 .get(1) + "\n" + leftAtDefault);
         local.queuesEnabled =

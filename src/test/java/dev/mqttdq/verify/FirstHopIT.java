@@ -169,7 +169,7 @@ class FirstHopIT {
 
     private static String verify(ServiceProcess service, String topic, int exitCode) {
         await().until(() -> service.bridge("to-cloud").path("status").asString().equals("ok"));
-        String command = ManualPage.read(Path.of("docs/operations/verification.md")).blocks("sh").stream()
+        String command = ManualPage.read(Path.of("docs/operations/monitoring.md")).blocks("sh").stream()
                 .filter(block -> block.contains("--first-hop"))
                 .findFirst()
                 .orElseThrow()
