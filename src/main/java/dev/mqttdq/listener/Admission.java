@@ -1,5 +1,7 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.report.ListenerReports;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.PendingConnections;
 import io.micrometer.core.instrument.Gauge;

@@ -2,6 +2,9 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.consume.DelayedClose;
 import dev.mqttdq.listener.transport.MessageRate;

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.QueueSubscription.Filter;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.QueueSubscription.Selection;
+import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.consume.Rejection;
 import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.listener.consume.Resolution.Resolved;

@@ -1,5 +1,7 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.PublishProperties;

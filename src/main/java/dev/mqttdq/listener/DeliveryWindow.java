@@ -1,8 +1,10 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.publish.ReadAhead;
+import dev.mqttdq.listener.report.ListenerReports;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;

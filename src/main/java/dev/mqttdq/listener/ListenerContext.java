@@ -1,12 +1,15 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
 import dev.mqttdq.listener.publish.BrokerRetry;
-import dev.mqttdq.listener.publish.ClientReports;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.publish.SharedBatches;
+import dev.mqttdq.listener.report.ClientReports;
+import dev.mqttdq.listener.report.ListenerReports;
 import dev.mqttdq.listener.transport.ClientCertificates;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.ExpiringDevices;

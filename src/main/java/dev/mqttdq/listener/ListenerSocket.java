@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.transport.DeferredTls;
 import dev.mqttdq.listener.transport.FrameSplitter;
 import dev.mqttdq.listener.transport.PacketFramer;

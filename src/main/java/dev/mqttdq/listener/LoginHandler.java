@@ -1,6 +1,10 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.transport.ClientCertificates;
 import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.listener.transport.PacketCheck;

@@ -1,5 +1,8 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;

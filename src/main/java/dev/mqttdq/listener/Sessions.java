@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.ClientName;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -9,6 +9,8 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.ClientName;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

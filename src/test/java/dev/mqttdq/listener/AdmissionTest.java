@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.report.ListenerReports;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.DefaultChannelId;

@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageType;

@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders.ConnectBuilder;

@@ -7,6 +7,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;

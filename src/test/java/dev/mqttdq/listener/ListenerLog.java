@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * What is logged by this package or on the threads of a listener from now on, and nothing of what else runs in this
  * process.
  */
-final class ListenerLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class ListenerLog extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
     private static final String PACKAGE = ListenerLog.class.getPackageName() + ".";
     private static final String THREADS = "queue-listener";
@@ -21,7 +21,7 @@ final class ListenerLog extends AppenderBase<ILoggingEvent> implements AutoClose
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     private final Queue<ILoggingEvent> events = new ConcurrentLinkedQueue<>();
 
-    static ListenerLog started() {
+    public static ListenerLog started() {
         ListenerLog log = new ListenerLog();
         log.start();
         log.root.addAppender(log);
@@ -36,7 +36,7 @@ final class ListenerLog extends AppenderBase<ILoggingEvent> implements AutoClose
     }
 
     /** A line for each event, which begins with its level, and the stack traces. */
-    String text() {
+    public String text() {
         return events.stream().map(ListenerLog::text).collect(Collectors.joining());
     }
 

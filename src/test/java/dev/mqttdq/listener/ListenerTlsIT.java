@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Ports;

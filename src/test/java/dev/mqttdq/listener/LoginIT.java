@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;

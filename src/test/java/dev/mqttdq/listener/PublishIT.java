@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.store.StorageException;

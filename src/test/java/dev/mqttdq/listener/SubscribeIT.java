@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import static dev.mqttdq.listener.ListenerFixture.allow;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageType;

@@ -1,7 +1,7 @@
 package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.listener.publish.ClientReports;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import java.time.Duration;

@@ -28,7 +28,7 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
             "no bridge or queue takes this topic, and there is no local broker",
             "Add the topic to a filter with source = listener, or set local.server");
 
-    static final PublishRefusal BROKER_UNREACHABLE = new PublishRefusal(
+    public static final PublishRefusal BROKER_UNREACHABLE = new PublishRefusal(
             Outcome.REJECTED,
             "no bridge or queue takes this topic, and the local broker is unreachable",
             "Start the broker at local.server, or add the topic to a filter with source = listener");

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.access;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
  * level of its first placeholder on.
  */
-final class Access {
+public final class Access {
 
     private final Listener settings;
     private final Secret ofInstances;
@@ -46,12 +46,12 @@ final class Access {
      * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own
      *     clients
      */
-    Access(Listener settings, Secret ofInstances) {
+    public Access(Listener settings, Secret ofInstances) {
         this(settings, ofInstances, null);
     }
 
     /** @param fileUsers null without a password file */
-    Access(Listener settings, Secret ofInstances, @Nullable PasswordFileUsers fileUsers) {
+    public Access(Listener settings, Secret ofInstances, @Nullable PasswordFileUsers fileUsers) {
         this.fileUsers = fileUsers;
         this.settings = settings;
         this.ofInstances = new Secret("{noop}" + ofInstances.value());
@@ -112,26 +112,24 @@ final class Access {
         }
     }
 
-    Listener settings() {
+    public Listener settings() {
         return settings;
     }
 
-    @Nullable
-    PasswordFileUsers fileUsers() {
+    public @Nullable PasswordFileUsers fileUsers() {
         return fileUsers;
     }
 
-    Duration maxSessionExpiry() {
+    public Duration maxSessionExpiry() {
         return settings.maxSessionExpiry();
     }
 
-    boolean admitsAnonymous() {
+    public boolean admitsAnonymous() {
         return settings.allowAnonymous();
     }
 
     /** The password hash of a user; null if the user does not exist. */
-    @Nullable
-    Secret password(String username) {
+    public @Nullable Secret password(String username) {
         if (ClientName.isInstance(username)) {
             return ofInstances;
         }
@@ -143,7 +141,7 @@ final class Access {
     }
 
     /** Whether a client with this user name is anonymous. Some firmware always sends credentials. */
-    boolean ignoresCredentials(String username) {
+    public boolean ignoresCredentials(String username) {
         return admitsAnonymous() && !settings.hasUsers() && !ClientName.isInstance(username);
     }
 
@@ -152,7 +150,7 @@ final class Access {
      *
      * @param password the hash that the user had then; null if it used a certificate
      */
-    boolean stillAdmits(ClientName client, @Nullable Secret password) {
+    public boolean stillAdmits(ClientName client, @Nullable Secret password) {
         if (client.username() == null) {
             return admitsAnonymous();
         }
@@ -162,12 +160,12 @@ final class Access {
     }
 
     /** Whether the client may subscribe to this filter: the full topic of the SUBSCRIBE, or a plain filter. */
-    boolean allows(ClientName client, String filter) {
+    public boolean allows(ClientName client, String filter) {
         return allows(client, false, filter);
     }
 
     /** What a subscription may read, whatever the settings of its queue are or become. */
-    Set<QueueTopic.Scope> scopes(ClientName client, QueueTopic topic) {
+    public Set<QueueTopic.Scope> scopes(ClientName client, QueueTopic topic) {
         Set<QueueTopic.Scope> scopes = EnumSet.allOf(QueueTopic.Scope.class);
         if (!allows(client, topic.aclTopic())) {
             scopes.remove(QueueTopic.Scope.UNGROUPED);
@@ -207,7 +205,7 @@ final class Access {
     }
 
     /** The groups that a client may read, and that a rule, its user name or its client ID single out. A guess. */
-    List<String> ownGroups(ClientName client, MessageQueueSettings queue) {
+    public List<String> ownGroups(ClientName client, MessageQueueSettings queue) {
         Stream<String> ofRules = rules.stream()
                 .filter(entry -> entry.rule.allow() && entry.selects(entry.rule.username(), client.username(), client))
                 .flatMap(entry -> entry.rule.topics().stream())
@@ -238,12 +236,12 @@ final class Access {
     }
 
     /** Whether the client may publish to this topic. */
-    boolean allowsPublishing(ClientName client, String topic) {
+    public boolean allowsPublishing(ClientName client, String topic) {
         return allows(client, true, topic);
     }
 
     /** Whether any rule allows publishing. */
-    boolean takesPublishes() {
+    public boolean takesPublishes() {
         return rules.stream().anyMatch(entry -> entry.rule.publish() && entry.rule.allow());
     }
 
@@ -258,13 +256,13 @@ final class Access {
     }
 
     /** Whether a deny rule decides on this message, rather than the default. */
-    boolean deniesPublishingByRule(ClientName client, String topic) {
+    public boolean deniesPublishingByRule(ClientName client, String topic) {
         Rule rule = firstMatch(client, true, topic);
         return rule != null && !rule.allow();
     }
 
     /** Whether the deciding rule denies this user by name, which shows that the operator intends the refusal. */
-    boolean locksOut(ClientName client, boolean publish, String filter) {
+    public boolean locksOut(ClientName client, boolean publish, String filter) {
         Rule rule = firstMatch(client, publish, filter);
         if (!publish && rule != null && rule.allow()) {
             rule = QueueTopic.parse(filter)

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.access;
 
 import dev.mqttdq.login.PasswordAuthenticator;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import java.time.Duration;
  * @param window the Receive Maximum, and the number of a session's QoS 2 messages whose repeats are recognized
  * @param unreadAnswers maximum responses that a client has not read; beyond it, its connection is closed
  * @param unsentBytes maximum bytes buffered for one client's socket; sending pauses above it
- * @param allUnsentBytes the same for all clients together, except for one message of {@link UnsentBytes#SMALL} bytes
+ * @param allUnsentBytes the same for all clients together, except for one message of {@code UnsentBytes#SMALL} bytes
  *     each
  * @param stalled how long a client may read nothing, pause in a large packet, or wait for a bridge or queue to run
  * @param refusalDelay delay before a failed authentication is reported

@@ -1,10 +1,11 @@
-package dev.mqttdq.listener.publish;
+package dev.mqttdq.listener.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.listener.FakeRouting;
+import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.response.ListenerView.LastRefusal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;

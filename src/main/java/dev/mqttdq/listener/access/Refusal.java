@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.access;
 
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import java.util.Locale;
@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The reason for rejecting a connection, with the reason code of MQTT 5.0 section 3.2.2.2 and the return code of MQTT
  * 3.1.1 section 3.2.2.3. If the version has no suitable code, the connection is closed without a CONNACK.
  */
-enum Refusal {
+public enum Refusal {
     MALFORMED(0x81, 0),
     PROTOCOL_ERROR(0x82, 0),
     PACKET_TOO_LARGE(0x95, 0),
@@ -38,8 +38,7 @@ enum Refusal {
     }
 
     /** Null if the protocol version has no such code. */
-    @Nullable
-    MqttConnectReturnCode code(boolean mqtt5) {
+    public @Nullable MqttConnectReturnCode code(boolean mqtt5) {
         int code = mqtt5 ? reasonCode : returnCode;
         return code == 0 ? null : MqttConnectReturnCode.valueOf((byte) code);
     }

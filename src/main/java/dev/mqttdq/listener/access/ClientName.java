@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.access;
 
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import org.jspecify.annotations.Nullable;
@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param username null for an anonymous client
  */
-record ClientName(@Nullable String username, String clientId) {
+public record ClientName(@Nullable String username, String clientId) {
 
     /** Whether it is a peer that connects on behalf of one of its consumers. */
-    boolean isInstance() {
+    public boolean isInstance() {
         return isInstance(username);
     }
 
-    static boolean isInstance(@Nullable String username) {
+    public static boolean isInstance(@Nullable String username) {
         return username != null && username.startsWith(PeerListenerEndpoint.USERNAMES);
     }
 

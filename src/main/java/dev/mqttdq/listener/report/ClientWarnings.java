@@ -1,4 +1,4 @@
-package dev.mqttdq.listener.publish;
+package dev.mqttdq.listener.report;
 
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.ingress.direct.ClientProblems;

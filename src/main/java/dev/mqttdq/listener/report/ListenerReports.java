@@ -1,7 +1,8 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.report;
 
 import dev.mqttdq.config.value.MemoryBudget;
-import dev.mqttdq.listener.publish.ClientHistory;
+import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * Counts the listener's events as {@code mqtt_dq_listener_*} and logs client errors, at most one line per kind in five
  * seconds, whatever a client does. Thread-safe.
  */
-final class ListenerReports {
+public final class ListenerReports {
 
     private static final Logger log = LoggerFactory.getLogger(ListenerReports.class);
     private static final int LISTED_LOGINS = 20;
@@ -48,7 +49,7 @@ final class ListenerReports {
     /** The warnings, by message format. */
     private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
 
-    ListenerReports(MeterRegistry meters, LongSupplier nanoTime) {
+    public ListenerReports(MeterRegistry meters, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         refusedConnections = counter(meters, "refused_connections", "Connections closed at the connection limit");
         refusedLogins = counter(meters, "refused_logins", "Rejected CONNECT packets");
@@ -79,16 +80,16 @@ final class ListenerReports {
         return warnings.computeIfAbsent(line, first -> new RepeatedWarning(nanoTime));
     }
 
-    ClientHistory history() {
+    public ClientHistory history() {
         return history;
     }
 
-    void refusedConnection(String event) {
+    public void refusedConnection(String event) {
         refusedConnections.increment();
         repeated("limit").warn(suppressed -> log.warn("Listener: {}{}", event, RepeatedWarning.suppressed(suppressed)));
     }
 
-    void evicted(SocketAddress from) {
+    public void evicted(SocketAddress from) {
         refusedConnections.increment();
         warn("connection limit reached for pending logins; closed %s", from);
     }
@@ -96,7 +97,7 @@ final class ListenerReports {
     /**
      * @param username null if it is absent or unknown
      */
-    void refusedLogin(
+    public void refusedLogin(
             @Nullable String username,
             @Nullable String clientId,
             InetSocketAddress from,
@@ -112,7 +113,7 @@ final class ListenerReports {
     }
 
     /** A connected client has lost its authentication. */
-    void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
+    public void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
         listRefusedLogin(client.username(), client.clientId(), from, reason, at);
         warn("disconnected %s: %s", client, reason);
     }
@@ -121,7 +122,7 @@ final class ListenerReports {
      * Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no
      * others.
      */
-    synchronized void listRefusedLogin(
+    public synchronized void listRefusedLogin(
             @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason, Instant at) {
         history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason);
         String user = username == null ? null : Printable.of(username);
@@ -137,38 +138,38 @@ final class ListenerReports {
     }
 
     /** Newest first. */
-    synchronized List<ListenerView.RefusedLogin> refusedLogins() {
+    public synchronized List<ListenerView.RefusedLogin> refusedLogins() {
         List<ListenerView.RefusedLogin> all = new ArrayList<>(recentLogins.values());
         Collections.reverse(all);
         return all;
     }
 
-    void refusedSubscription(ClientName client, String topic, String reason) {
+    public void refusedSubscription(ClientName client, String topic, String reason) {
         refusedSubscriptions.increment();
         history.refused(ClientHistory.Action.SUBSCRIBE, client.username(), client.clientId(), topic, reason);
         warn("%s cannot subscribe to %s: %s", client, topic, reason);
     }
 
-    void remember(ListenerView.LastRefusal refusal) {
+    public void remember(ListenerView.LastRefusal refusal) {
         lastRefusal = refusal;
     }
 
-    ListenerView.@Nullable LastRefusal lastRefusal() {
+    public ListenerView.@Nullable LastRefusal lastRefusal() {
         return lastRefusal;
     }
 
-    void resendRequested(ClientName client, String cause) {
+    public void resendRequested(ClientName client, String cause) {
         resendRequests.increment();
         warn("disconnected %s, so that it sends its unacknowledged messages again: %s", client, cause);
     }
 
     /** @param client a name or an address */
-    void violation(Object client, String what) {
+    public void violation(Object client, String what) {
         violations.increment();
         warn("closed the connection of %s: %s", client, what);
     }
 
-    void tooLarge(ClientName client, String topic) {
+    public void tooLarge(ClientName client, String topic) {
         warn(
                 "the Maximum Packet Size of %s is too small for a message from %s; keeping it for other consumers",
                 client, topic);
@@ -178,7 +179,7 @@ final class ListenerReports {
      * Reports the failed connection of the client with this name or address, and distinguishes client errors from
      * internal ones.
      */
-    void failed(Object client, Throwable failure) {
+    public void failed(Object client, Throwable failure) {
         Optional<String> clientError = ClientErrors.describe(failure);
         if (clientError.isPresent()) {
             violation(client, clientError.get());

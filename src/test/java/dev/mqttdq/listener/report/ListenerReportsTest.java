@@ -1,7 +1,8 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.listener.ListenerLog;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshakeException;

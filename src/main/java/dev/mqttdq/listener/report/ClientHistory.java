@@ -1,4 +1,4 @@
-package dev.mqttdq.listener.publish;
+package dev.mqttdq.listener.report;
 
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.message.Printable;

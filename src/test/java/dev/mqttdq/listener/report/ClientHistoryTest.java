@@ -1,9 +1,9 @@
-package dev.mqttdq.listener.publish;
+package dev.mqttdq.listener.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.value.MemoryBudget;
-import dev.mqttdq.listener.publish.ClientHistory.Action;
+import dev.mqttdq.listener.report.ClientHistory.Action;
 import dev.mqttdq.response.queue.ClientActivity;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicLong;

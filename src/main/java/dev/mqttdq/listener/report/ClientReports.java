@@ -1,9 +1,11 @@
-package dev.mqttdq.listener.publish;
+package dev.mqttdq.listener.report;
 
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication.Outcome;
+import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import io.micrometer.core.instrument.Counter;
