@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.binding.EffectiveConfiguration;
+import dev.mqttdq.config.edit.HoconEditor;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.source.ConfigFileFormats;
-import dev.mqttdq.config.source.HoconEditor;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.testkit.CertificateAuthority;

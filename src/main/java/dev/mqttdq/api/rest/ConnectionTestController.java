@@ -8,7 +8,7 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
-import dev.mqttdq.config.reload.ConfigurationWriter;
+import dev.mqttdq.config.edit.ConfigurationWriter;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.validation.PublishAccess;

@@ -123,7 +123,7 @@ public record Setting(
     }
 
     /** Whether it is a list, of values or of sections. */
-    boolean isList() {
+    public boolean isList() {
         return form == Form.LIST
                 || form == Form.VALUE && Objects.requireNonNull(type).isList();
     }

@@ -111,17 +111,17 @@ public final class Settings<R> {
     }
 
     /** Resolves a name in snake, kebab or camel case to its key; returns an unknown name unchanged. */
-    String key(String name) {
+    public String key(String name) {
         return keys.getOrDefault(NearestName.uniform(name), name);
     }
 
     /** The listener serves bridges too, so its block is also accepted at the top level. */
-    String withoutShortcut(String name) {
+    public String withoutShortcut(String name) {
         return type == Configuration.class && section(name).equals(BrokerSettings.LISTENER) ? "queues." + name : name;
     }
 
     /** Whether the name is a prefix of longer keys. */
-    boolean isGroup(String name) {
+    public boolean isGroup(String name) {
         String group = NearestName.uniform(name) + ".";
         return name.isEmpty() || keys.keySet().stream().anyMatch(key -> key.startsWith(group));
     }

@@ -32,7 +32,7 @@ import org.slf4j.event.Level;
 public record AccessChanges(
         List<String> usersAdded, List<String> passwordsChanged, List<String> permissionsWidened, List<String> notices) {
 
-    static AccessChanges between(Listener before, Listener after) {
+    public static AccessChanges between(Listener before, Listener after) {
         List<String> added = new ArrayList<>();
         List<String> changed = new ArrayList<>();
         after.users().forEach((user, hash) -> {
@@ -66,7 +66,7 @@ public record AccessChanges(
     }
 
     /** @param requested the users whom a patch removes, whether {@code listener.users} has them or not */
-    static Optional<Notice> remainingLogins(Configuration before, Configuration after, List<String> requested) {
+    public static Optional<Notice> remainingLogins(Configuration before, Configuration after, List<String> requested) {
         Listener former = before.queues().listener();
         Listener next = after.queues().listener();
         List<String> removed = Stream.concat(former.users().keySet().stream(), requested.stream())
@@ -84,7 +84,7 @@ public record AccessChanges(
     }
 
     /** The names that a JSON Merge Patch sets to null in {@code listener.users}. */
-    static List<String> usersRemovedBy(Map<?, ?> patch) {
+    public static List<String> usersRemovedBy(Map<?, ?> patch) {
         return usersRemovedBy("", patch).toList();
     }
 
@@ -100,7 +100,7 @@ public record AccessChanges(
     }
 
     /** Warns that a change through the API revokes nothing at the other instances of a cluster. */
-    static Optional<Notice> remainingAtPeers(Configuration before, Configuration after) {
+    public static Optional<Notice> remainingAtPeers(Configuration before, Configuration after) {
         Listener former = before.queues().listener();
         Listener next = after.queues().listener();
         List<String> revoked = former.users().entrySet().stream()

@@ -168,7 +168,7 @@ public final class ConfigurationLoader {
         return versions;
     }
 
-    Optional<ConfigFile> configFile() {
+    public Optional<ConfigFile> configFile() {
         return configFile;
     }
 
@@ -193,7 +193,7 @@ public final class ConfigurationLoader {
     }
 
     /** The configuration as it would be with this version of the ConfigMap. */
-    Configuration load(ConfigMapSnapshot snapshot) {
+    public Configuration load(ConfigMapSnapshot snapshot) {
         MutablePropertySources sources = configMaps.withLastRead();
         install(snapshot, sources);
         return load(tree(snapshot), sources);
@@ -254,8 +254,7 @@ public final class ConfigurationLoader {
     }
 
     /** Resolves a variable reference; null if the variable is not set. */
-    @Nullable
-    String resolve(String value) {
+    public @Nullable String resolve(String value) {
         Optional<String> name = VariableReference.nameIn(value);
         return name.isPresent() ? variables.peek(name.get()) : value;
     }

@@ -217,7 +217,7 @@ public final class ConfigurationService
         return unsetVariables;
     }
 
-    VersionTracker versions() {
+    public VersionTracker versions() {
         return versions;
     }
 
@@ -301,7 +301,7 @@ public final class ConfigurationService
     }
 
     /** Runs a read-modify-write of the configuration with no reload in between. */
-    <T> CompletableFuture<T> call(Supplier<T> change) {
+    public <T> CompletableFuture<T> call(Supplier<T> change) {
         return CompletableFuture.supplyAsync(change, thread);
     }
 
@@ -310,7 +310,7 @@ public final class ConfigurationService
      *
      * @throws InvalidConfigurationException if one is unavailable
      */
-    <T> T withResources(Configuration candidate, Supplier<T> action) {
+    public <T> T withResources(Configuration candidate, Supplier<T> action) {
         InvalidConfigurationException.throwIfAny(loader.resources().introduced(current(), candidate));
         try {
             InvalidConfigurationException.throwIfAny(properties.listeners().stream()
@@ -357,7 +357,7 @@ public final class ConfigurationService
     }
 
     /** Reloads the configuration. Call it on this service's thread. */
-    Reload reloadNow() {
+    public Reload reloadNow() {
         RefreshEvent event = new RefreshEvent(this);
         events.publishEvent(event);
         return event.result();

@@ -141,7 +141,7 @@ public final class MqttDqProperties implements ActiveConfiguration {
         listeners.add(listener);
     }
 
-    List<ConfigurationListener> listeners() {
+    public List<ConfigurationListener> listeners() {
         return listeners;
     }
 

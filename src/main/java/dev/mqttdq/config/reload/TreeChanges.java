@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the settings of a file before and after an edit. All trees have the form of {@link SettingsTree}. */
-final class TreeChanges {
+public final class TreeChanges {
 
     private static final int MAX_LISTED_EDITS = 20;
 
@@ -28,7 +28,7 @@ final class TreeChanges {
      *
      * @param wanted the given tree with its hidden values restored
      */
-    static Map<String, Object> withoutUntouched(
+    public static Map<String, Object> withoutUntouched(
             Map<String, Object> file,
             Map<String, Object> shown,
             Map<String, Object> given,
@@ -73,7 +73,7 @@ final class TreeChanges {
     }
 
     /** The keys and list items that only the first tree has, apart from whole bridges. Values may be secret. */
-    static List<String> removed(Map<String, Object> before, Map<String, Object> after) {
+    public static List<String> removed(Map<String, Object> before, Map<String, Object> after) {
         List<String> removed = new ArrayList<>();
         addRemoved("", before, after, removed);
         return removed.stream()

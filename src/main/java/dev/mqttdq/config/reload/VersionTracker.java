@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Confined to the thread of {@link ConfigurationService}, except for {@link #lastRead()} and {@link #isFileEmpty}.
  */
-final class VersionTracker {
+public final class VersionTracker {
 
     private static final Logger log = LoggerFactory.getLogger(VersionTracker.class);
 
@@ -129,7 +129,7 @@ final class VersionTracker {
      * @throws InvalidConfigurationException if it is empty and the active file is not: a file truncated by a full disk
      *     or a stalled copy must not stop bridges
      */
-    void rejectIfTruncated(Map<String, Object> next) {
+    public void rejectIfTruncated(Map<String, Object> next) {
         if (next.isEmpty()
                 && !SettingsTree.of(Settings.OF_FILE, activeFile, new Findings())
                         .isEmpty()) {
@@ -169,22 +169,22 @@ final class VersionTracker {
         }
     }
 
-    String fingerprint() {
+    public String fingerprint() {
         return source.fingerprint();
     }
 
     /** The {@linkplain ConfigurationSource#fingerprint fingerprint} of the file when it was last read, valid or not. */
-    String lastRead() {
+    public String lastRead() {
         return lastRead;
     }
 
     /** The file's content from which the active configuration was loaded. */
-    Map<String, Object> activeFile() {
+    public Map<String, Object> activeFile() {
         return activeFile;
     }
 
     /** Whether the file has an edit that is rejected or not read yet. */
-    boolean hasPendingEdit() {
+    public boolean hasPendingEdit() {
         return !fingerprint().equals(activeFingerprint);
     }
 

@@ -3,7 +3,7 @@ package dev.mqttdq.config.source;
 /**
  * A syntax error in a configuration text. The message states the requirement, and quotes nothing that may be secret.
  */
-final class ConfigSyntaxException extends RuntimeException {
+public final class ConfigSyntaxException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 /**
  * Parses HOCON without includes and without the process's environment, so that a text has the same meaning everywhere.
  */
-final class HoconFormat {
+public final class HoconFormat {
 
     /** Only the main file is watched, and a text submitted over the network must not read files or open URLs. */
     private static final ConfigIncluder NO_INCLUDES = (ConfigIncluder) Proxy.newProxyInstance(
@@ -48,13 +48,13 @@ final class HoconFormat {
      * HOCON ends lines only at LF, so in a text with CR line ends the first comment would hide all the rest. A text
      * that has LF line ends keeps its meaning; a final LF, as some tools append, does not count.
      */
-    static String withLineFeeds(String text) {
+    public static String withLineFeeds(String text) {
         return text.stripTrailing().indexOf('\n') < 0
                 ? text.replace("\r\n", "\n").replace('\r', '\n')
                 : text;
     }
 
-    static Map<String, Object> parse(String written) {
+    public static Map<String, Object> parse(String written) {
         String text = withLineFeeds(written);
         try {
             Config parsed = ConfigFactory.parseString(
@@ -88,7 +88,7 @@ final class HoconFormat {
                 : "quote it if it is literal text";
     }
 
-    static String render(Map<String, Object> tree, boolean asJson) {
+    public static String render(Map<String, Object> tree, boolean asJson) {
         return ConfigValueFactory.fromMap(tree)
                 .render(ConfigRenderOptions.defaults().setOriginComments(false).setJson(asJson));
     }

@@ -9,6 +9,7 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.edit.ConfigurationWriter;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.validation.CredentialFiles;
 import java.io.IOException;

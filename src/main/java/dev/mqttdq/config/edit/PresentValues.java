@@ -1,12 +1,12 @@
-package dev.mqttdq.config.reload;
+package dev.mqttdq.config.edit;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Findings;
-import dev.mqttdq.config.binding.MergePatch;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
+import dev.mqttdq.config.reload.TreeChanges;
 import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Secret;

@@ -1,5 +1,8 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.edit;
 
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.message.NearestName;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,8 +1,12 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.edit;
 
 import static dev.mqttdq.config.binding.SettingsTree.map;
 import static dev.mqttdq.config.settings.BrokerSettings.LISTENER;
 
+import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.SettingsTree;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

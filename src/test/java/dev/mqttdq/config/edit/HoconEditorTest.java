@@ -1,7 +1,8 @@
-package dev.mqttdq.config.source;
+package dev.mqttdq.config.edit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.source.HoconFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

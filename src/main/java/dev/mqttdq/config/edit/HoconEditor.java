@@ -1,4 +1,4 @@
-package dev.mqttdq.config.source;
+package dev.mqttdq.config.edit;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigRenderOptions;
@@ -7,6 +7,8 @@ import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.parser.ConfigDocument;
 import com.typesafe.config.parser.ConfigDocumentFactory;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.source.ConfigSyntaxException;
+import dev.mqttdq.config.source.HoconFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

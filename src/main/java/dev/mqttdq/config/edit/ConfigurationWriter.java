@@ -1,4 +1,4 @@
-package dev.mqttdq.config.reload;
+package dev.mqttdq.config.edit;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
@@ -11,11 +11,14 @@ import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
-import dev.mqttdq.config.binding.WrittenKeys;
+import dev.mqttdq.config.reload.AccessChanges;
+import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
+import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.reload.TreeChanges;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
-import dev.mqttdq.config.source.HoconEditor;
 import dev.mqttdq.config.validation.CapacityRules;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.file.VersionedFile;
