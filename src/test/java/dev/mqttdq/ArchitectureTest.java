@@ -64,7 +64,7 @@ class ArchitectureTest {
     /** From the bottom to the top; a package may import those of lower levels only. */
     private static final List<List<String>> LEVELS = List.of(
             List.of("message", "loop", "file", "version", "startup"),
-            List.of("key", "batch"),
+            List.of("key", "batch", "status"),
             List.of("config", "response"),
             List.of("store", "mqtt", "login"),
             List.of("ingress", "egress"),
@@ -86,7 +86,7 @@ class ArchitectureTest {
             Map.entry("store.partition", List.of("PartitionQueues")),
             Map.entry("store.disk", List.of("DiskEngine", "MigrationMarker")),
             Map.entry("store.kafka", List.of("KafkaEngine", "KafkaImport")),
-            Map.entry("ingress.session.monitor", List.of("SourceMonitor", "SourceWarning")),
+            Map.entry("ingress.session.monitor", List.of("SourceMonitor")),
             Map.entry("ingress.session.stored", List.of("LocalSubscription", "Selection", "SessionStore")),
             Map.entry("egress.feed", List.of("DeliveryProblem", "SendGate", "SendingContext")),
             Map.entry("egress.send", List.of("RemotePublisher")),
@@ -269,6 +269,7 @@ class ArchitectureTest {
                         root + ".egress..",
                         root + ".bridge..",
                         root + ".replay..",
+                        root + ".status..",
                         root + ".lifecycle..",
                         root + ".queues..",
                         root + ".store..",

@@ -6,12 +6,12 @@ import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -142,7 +142,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     @Override
     public synchronized IngressState state() {
         monitor.clientRefused(sources.problems().degrading(subscription.bridge(), loop.nanoTime()));
-        List<SourceWarning> warnings = monitor.warnings();
+        List<Warning> warnings = monitor.warnings();
         if (leaving != null) {
             boolean idle = !attached && pending.isEmpty();
             return new IngressState(

@@ -7,8 +7,8 @@ import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueFinding.Kind;
+import dev.mqttdq.status.LossDetector;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
 import java.util.ArrayList;
@@ -29,12 +29,12 @@ final class QueueStatus {
             .toList();
 
     /** Only the reasons that have occurred, because there may be thousands of queues. */
-    private final Map<DropReason, LimitDrops> drops = new ConcurrentHashMap<>();
+    private final Map<DropReason, LossDetector> drops = new ConcurrentHashMap<>();
 
     private final QueueCounters counters;
     private final Evictions evictions;
-    private final LimitDrops clockSteps;
-    private final LimitDrops skippedOutcomes;
+    private final LossDetector clockSteps;
+    private final LossDetector skippedOutcomes;
     private final Dispatcher.Counters dispatched;
 
     /**
@@ -59,8 +59,8 @@ final class QueueStatus {
         this.dispatched = dispatched;
         this.counters = counters;
         this.evictions = evictions;
-        clockSteps = new LimitDrops(counters, DropReason.CLOCK_STEP);
-        skippedOutcomes = new LimitDrops(counters.skippedOutcomes()::sum);
+        clockSteps = new LossDetector(() -> counters.ownDrop(DropReason.CLOCK_STEP));
+        skippedOutcomes = new LossDetector(counters.skippedOutcomes()::sum);
     }
 
     Result assess(Facts queue, long nowNanos) {
@@ -88,7 +88,8 @@ final class QueueStatus {
             if (counters.drop(reason) == 0) {
                 continue;
             }
-            LimitDrops recent = drops.computeIfAbsent(reason, any -> new LimitDrops(counters, reason));
+            LossDetector recent =
+                    drops.computeIfAbsent(reason, any -> new LossDetector(() -> counters.ownDrop(reason)));
             if (recent.hasRecentLoss(isKept(reason, queue), nowNanos)) {
                 found.add(kindOf(reason)
                         .with(describe(reason, recent.isOngoing(nowNanos)) + evictions.latestGroups(reason)));

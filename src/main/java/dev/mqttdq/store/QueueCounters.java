@@ -79,6 +79,11 @@ public final class QueueCounters {
         return inherited.getOrDefault(reason, 0L);
     }
 
+    /** The drops without those {@link #inherited} from an earlier owner. */
+    public long ownDrop(DropReason reason) {
+        return drop(reason) - inherited(reason);
+    }
+
     /** Adds messages that are now on disk. */
     public void enqueued(long count) {
         enqueue.add(count);

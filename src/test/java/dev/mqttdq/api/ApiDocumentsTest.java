@@ -10,7 +10,6 @@ import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.MessageView;
@@ -22,6 +21,7 @@ import dev.mqttdq.response.queue.GroupView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.Javadoc;
 import java.io.IOException;
@@ -84,7 +84,7 @@ class ApiDocumentsTest {
             Map.entry(ClientList.Client.class, "Client"),
             Map.entry(FailedNode.class, "FailedNode"),
             Map.entry(BatchStats.class, "BatchStats"),
-            Map.entry(SourceWarning.class, "SourceWarning"),
+            Map.entry(Warning.class, "SourceWarning"),
             Map.entry(BridgeSnapshot.Losing.class, "Losing"),
             Map.entry(ListenerView.class, "Listener"),
             Map.entry(ListenerView.Connection.class, "ListenerConnection"),

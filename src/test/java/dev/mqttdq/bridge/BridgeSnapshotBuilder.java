@@ -12,7 +12,7 @@ import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +39,7 @@ public final class BridgeSnapshotBuilder {
     private Map<String, Long> dropByReason = Map.of();
     private final List<BufferSnapshot> buffers = new ArrayList<>();
     private final List<ConnectorSnapshot> connectors = new ArrayList<>();
-    private final List<SourceWarning> warnings = new ArrayList<>();
+    private final List<Warning> warnings = new ArrayList<>();
     private long deadLetters;
     private @Nullable String lastDeadLetter;
     private @Nullable Losing losing;
@@ -138,7 +138,7 @@ public final class BridgeSnapshotBuilder {
         return connector(new ConnectorSnapshot(connectors.size(), status, 0, 0, 0, problem, null, cause));
     }
 
-    public BridgeSnapshotBuilder warning(SourceWarning warning) {
+    public BridgeSnapshotBuilder warning(Warning warning) {
         warnings.add(warning);
         return this;
     }

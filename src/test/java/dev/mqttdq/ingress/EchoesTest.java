@@ -6,12 +6,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.simulation.SimulatedRemote;
+import dev.mqttdq.status.Warning;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,8 +84,8 @@ class EchoesTest {
                 .isTrue();
         assertThat(monitor.warnings())
                 .singleElement()
-                .matches(SourceWarning::degraded)
-                .extracting(SourceWarning::kind)
+                .matches(Warning::degraded)
+                .extracting(Warning::kind)
                 .isEqualTo("site_conflict");
         assertThat(monitor.echoes()).isEqualTo(2);
 

@@ -11,9 +11,9 @@ import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.simulation.BatchNetwork.Node;
+import dev.mqttdq.status.Warning;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,7 +88,7 @@ class BatchScenariosTest {
 
     private static List<String> warnings(Node node) {
         return node.bridge().sourceReport().warnings().stream()
-                .map(SourceWarning::kind)
+                .map(Warning::kind)
                 .filter(kind -> !kind.equals("loss_unobservable"))
                 .toList();
     }
@@ -140,7 +140,7 @@ class BatchScenariosTest {
 
         assertThat(flood.bridge().statusReason()).contains("its queue is full");
         assertThat(hub.bridge().sourceReport().warnings())
-                .extracting(SourceWarning::message)
+                .extracting(Warning::message)
                 .anyMatch(text -> text.contains("the queue is full"));
         assertThat(hub.bridge().batches().discarded()).isPositive();
         long sent = flood.bridge().batches().sent();

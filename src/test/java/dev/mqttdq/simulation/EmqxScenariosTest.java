@@ -7,9 +7,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.config.value.Profile;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.status.Warning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -461,8 +461,8 @@ class EmqxScenariosTest {
         local.restart();
         site.run();
         assertThat(site.bridge("up").sourceReport().warnings())
-                .filteredOn(SourceWarning::lost)
-                .extracting(SourceWarning::kind)
+                .filteredOn(Warning::lost)
+                .extracting(Warning::kind)
                 .contains("session_lost", "broker_drops");
     }
 
@@ -564,7 +564,7 @@ class EmqxScenariosTest {
 
     private List<String> warnings() {
         return site.bridge("up").sourceReport().warnings().stream()
-                .map(SourceWarning::kind)
+                .map(Warning::kind)
                 .toList();
     }
 }

@@ -2,9 +2,9 @@ package dev.mqttdq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.simulation.BrokerPolicy.Verdict;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.status.Warning;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -202,7 +202,7 @@ class FirstHopScenariosTest {
     void lossIsUnobservableUntilTheBrokerOffersACounter(String topic, String payload) {
         site.start(UP);
         assertThat(site.bridge("up").sourceReport().warnings())
-                .extracting(SourceWarning::kind)
+                .extracting(Warning::kind)
                 .containsExactly("loss_unobservable");
 
         site.local.publish(topic, payload);

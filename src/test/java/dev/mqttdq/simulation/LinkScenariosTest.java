@@ -13,9 +13,9 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.simulation.BrokerGateway.Admission;
 import dev.mqttdq.simulation.BrokerGateway.LoginLimit;
+import dev.mqttdq.status.Warning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,14 +63,14 @@ class LinkScenariosTest {
                 .formatted(name, filter);
     }
 
-    private @Nullable SourceWarning warning(String bridge, String kind) {
+    private @Nullable Warning warning(String bridge, String kind) {
         return site.bridge(bridge).sourceReport().warnings().stream()
                 .filter(warning -> warning.kind().equals(kind))
                 .findFirst()
                 .orElse(null);
     }
 
-    private SourceWarning awaitWarning(Duration limit, String bridge, String kind) {
+    private Warning awaitWarning(Duration limit, String bridge, String kind) {
         site.runUntil(limit, () -> warning(bridge, kind) != null);
         return warning(bridge, kind);
     }
@@ -240,7 +240,7 @@ class LinkScenariosTest {
         site.gateway.loginLimit = LoginLimit.SEPARATE_SESSIONS;
         site.start(V2 + DOWN + down("other", "other/#"));
 
-        SourceWarning warning = awaitWarning(ofMinutes(2), "down", "connections_displaced");
+        Warning warning = awaitWarning(ofMinutes(2), "down", "connections_displaced");
 
         assertThat(warning.degraded()).isTrue();
         assertThat(warning.advice()).contains("remotes.cloud.clientid");

@@ -2,7 +2,7 @@ package dev.mqttdq.simulation;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ final class LossReports {
             require(first.contains("queue.max_total_bytes"), bridge, "does not name the setting");
             require(!bridge.advice().contains("on disk"), bridge, "advises " + bridge.advice());
         }
-        if (bridge.sourceReport().warnings().stream().anyMatch(SourceWarning::lost)) {
+        if (bridge.sourceReport().warnings().stream().anyMatch(Warning::lost)) {
             require(
                     (bridge.losses().lossEnded() && first.startsWith(LOST))
                             || first.startsWith(LOSING)

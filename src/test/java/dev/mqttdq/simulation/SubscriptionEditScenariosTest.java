@@ -5,9 +5,9 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.simulation.ModelBroker.Queueing;
+import dev.mqttdq.status.Warning;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -704,7 +704,7 @@ class SubscriptionEditScenariosTest {
     private List<String> pendingUnsubscribe() {
         return site.bridge("one").sourceReport().warnings().stream()
                 .filter(warning -> warning.kind().equals("unsubscribe_pending"))
-                .map(SourceWarning::message)
+                .map(Warning::message)
                 .toList();
     }
 

@@ -16,12 +16,12 @@ import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ReceiveBudget;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -120,7 +120,7 @@ public final class LocalSide implements AutoCloseable {
         return counters;
     }
 
-    public SourceWarning awaitWarning(String kind) {
+    public Warning awaitWarning(String kind) {
         return await(kind)
                 .atMost(PATIENCE)
                 .until(

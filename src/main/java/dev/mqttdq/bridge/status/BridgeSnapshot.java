@@ -12,9 +12,9 @@ import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.mqtt.client.LinkWarning;
+import dev.mqttdq.status.Warning;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -192,7 +192,7 @@ public record BridgeSnapshot(
      */
     public BridgeSnapshot withLinks(
             @Nullable ProtocolVersion version, List<LinkWarning> ofSource, List<LinkWarning> ofRemote) {
-        List<SourceWarning> warnings = Stream.concat(
+        List<Warning> warnings = Stream.concat(
                         ofSource.stream().map(warning -> shown(warning, warning.losesIncoming())),
                         ofRemote.stream()
                                 .filter(warning -> !ofSource.contains(warning))
@@ -218,8 +218,8 @@ public record BridgeSnapshot(
                 .orElse(this);
     }
 
-    private static SourceWarning shown(LinkWarning warning, boolean degraded) {
-        return new SourceWarning(warning.kind(), warning.message(), warning.advice(), degraded);
+    private static Warning shown(LinkWarning warning, boolean degraded) {
+        return new Warning(warning.kind(), warning.message(), warning.advice(), degraded);
     }
 
     BridgeSnapshot with(Outlook next) {

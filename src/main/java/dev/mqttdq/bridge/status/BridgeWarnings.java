@@ -1,7 +1,7 @@
 package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.batch.BatchStats;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +26,7 @@ public final class BridgeWarnings {
     /** The overhead is measured over this many batches. */
     private static final int SAMPLE = 20;
 
-    private static final SourceWarning CONFLICT = new SourceWarning(
+    private static final Warning CONFLICT = new Warning(
             MULTIPLE_RECEIVERS,
             "the first receipt settles a message, so the other receivers can miss it",
             "Set batch.listen_only = true on all receivers of the batch topic but one",
@@ -34,8 +34,8 @@ public final class BridgeWarnings {
 
     private final String bridge;
     private final LongSupplier nanoTime;
-    private @Nullable SourceWarning failure;
-    private @Nullable SourceWarning overhead;
+    private @Nullable Warning failure;
+    private @Nullable Warning overhead;
     private @Nullable Long conflictAt;
     private @Nullable Long overheadLoggedAt;
     private BatchStats sample = BatchStats.NONE;
@@ -69,7 +69,7 @@ public final class BridgeWarnings {
     private void measureOverhead() {
         overhead = sample.bytesAfter() <= sample.bytesBefore()
                 ? null
-                : new SourceWarning(
+                : new Warning(
                         BATCH_OVERHEAD,
                         String.format(
                                 Locale.ROOT,
@@ -90,7 +90,7 @@ public final class BridgeWarnings {
 
     /** Shows an error that has ended one of the bridge's tasks, and that its loop has logged. */
     public synchronized void taskFailed(Error error) {
-        failure = new SourceWarning(
+        failure = new Warning(
                 TASK_FAILED,
                 error.getClass().getName(),
                 "Restart the service. Raise -Xmx after an OutOfMemoryError, and report any other error with its stack trace from the log",
@@ -106,7 +106,7 @@ public final class BridgeWarnings {
     }
 
     /** The active warnings with those of the source, most severe first. */
-    public synchronized List<SourceWarning> with(List<SourceWarning> ofSource) {
+    public synchronized List<Warning> with(List<Warning> ofSource) {
         return Stream.of(
                         Stream.ofNullable(failure),
                         Stream.of(CONFLICT).filter(any -> isWithin(conflictAt, CONFLICT_VISIBLE)),

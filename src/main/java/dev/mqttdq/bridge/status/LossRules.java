@@ -2,7 +2,7 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.ingress.direct.ClientProblems;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import org.jspecify.annotations.Nullable;
 
 /** Describes a bridge's recent message loss, which the status names ahead of any other problem. */
@@ -12,7 +12,7 @@ final class LossRules {
     private static final String LOST = "Messages were lost: ";
 
     /** @param warning null if the bridge itself has dropped the messages */
-    record Loss(String sentence, String advice, @Nullable SourceWarning warning) {}
+    record Loss(String sentence, String advice, @Nullable Warning warning) {}
 
     private LossRules() {}
 
@@ -43,13 +43,13 @@ final class LossRules {
                     null);
         }
         return bridge.sourceReport().warnings().stream()
-                .filter(SourceWarning::lost)
+                .filter(Warning::lost)
                 .findFirst()
                 .map(LossRules::atSource)
                 .orElse(null);
     }
 
-    private static Loss atSource(SourceWarning warning) {
+    private static Loss atSource(Warning warning) {
         String start = ClientProblems.isRefusal(warning) ? LOSING : "Possible message loss at the source: ";
         return new Loss(start + warning.message(), warning.advice(), warning);
     }

@@ -2,8 +2,8 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.status.LossDetector;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.LimitDrops;
 import dev.mqttdq.store.QueueCounters;
 import java.time.Duration;
 import java.util.Comparator;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Losses {
 
-    static final Duration SHOWN = LimitDrops.SHOWN;
+    static final Duration SHOWN = LossDetector.SHOWN;
 
     private static final Set<String> DEAD_LETTER_REASONS = Stream.of(DropReason.values())
             .filter(DropReason::makesDeadLetter)
@@ -69,7 +69,7 @@ public final class Losses {
         boolean ongoing = losing != null
                 && recent.values().stream()
                         .filter(series -> makesDeadLetters(series.reason) == makesDeadLetters(losing.reason()))
-                        .anyMatch(series -> nanoTime - series.lastNanos < LimitDrops.ONGOING.toNanos());
+                        .anyMatch(series -> nanoTime - series.lastNanos < LossDetector.ONGOING.toNanos());
         if (letters == null) {
             return new LossReport(0, null, losing, false, losing != null && !ongoing);
         }

@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import java.util.List;
 import java.util.stream.Stream;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
@@ -15,7 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param echoes Messages that were skipped because this site had forwarded them
  */
 @JsonNaming(SnakeCaseStrategy.class)
-public record SourceReport(List<SourceWarning> warnings, long sessionsLost, long sourceDropped, long echoes) {
+public record SourceReport(List<Warning> warnings, long sessionsLost, long sourceDropped, long echoes) {
 
     public static final SourceReport NONE = new SourceReport(List.of(), 0, 0, 0);
 

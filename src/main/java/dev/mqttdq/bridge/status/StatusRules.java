@@ -10,9 +10,9 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.direct.ClientProblems;
-import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.mqtt.client.LinkWarning;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class StatusRules {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
-        SourceWarning warning = finding.isDisconnect() ? warning(bridge, LinkWarning.BANNED) : null;
+        Warning warning = finding.isDisconnect() ? warning(bridge, LinkWarning.BANNED) : null;
         warning = warning == null ? warningBehind(finding, bridge) : warning;
         if (warning != null) {
             return warning.advice();
@@ -107,10 +107,10 @@ public final class StatusRules {
             String section =
                     BrokerSettings.LOCAL.equals(bridge.remote()) ? BrokerSettings.LOCAL : "remotes." + bridge.remote();
             if (error.cause() == Cause.CREDENTIALS_REFUSED) {
-                return SourceWarning.credentialsAdvice(section);
+                return Warning.credentialsAdvice(section);
             }
             if (error.cause() == Cause.CERTIFICATE_UNTRUSTED) {
-                return SourceWarning.certificateAdvice(section);
+                return Warning.certificateAdvice(section);
             }
         }
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
@@ -123,7 +123,7 @@ public final class StatusRules {
         if (finding == Finding.STALLED && error != null && error.cause() == Cause.REJECTED) {
             return "Check the remote's ACL rules and quota for the rejected topic";
         }
-        SourceWarning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
+        Warning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
         if (disconnects != null && finding.isDisconnect()) {
             return disconnects.advice();
         }
@@ -301,11 +301,11 @@ public final class StatusRules {
     static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
         String text = bridge.problem();
         boolean conflict = (bridge.local() == Local.DISCONNECTED || bridge.local() == Local.DRAINING)
-                && bridge.sourceReport().warnings().stream().anyMatch(SourceWarning::reportsClientIdConflict);
+                && bridge.sourceReport().warnings().stream().anyMatch(Warning::reportsClientIdConflict);
         return text != null && conflict ? new DeliveryProblem(Cause.CLIENT_ID_CONFLICT, text) : other(text);
     }
 
-    private static @Nullable SourceWarning sourceWarning(BridgeSnapshot bridge) {
+    private static @Nullable Warning sourceWarning(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
                 .filter(warning -> warning.degraded()
                         && !ClientProblems.isRefusal(warning)
@@ -315,22 +315,22 @@ public final class StatusRules {
                 .orElse(null);
     }
 
-    private static @Nullable SourceWarning pendingMove(BridgeSnapshot bridge) {
-        return warning(bridge, SourceMonitor.Kind.MOVE_PENDING.label());
+    private static @Nullable Warning pendingMove(BridgeSnapshot bridge) {
+        return warning(bridge, WarningKind.MOVE_PENDING.label());
     }
 
-    private static @Nullable SourceWarning waitingPublishers(BridgeSnapshot bridge) {
-        return warning(bridge, SourceMonitor.Kind.PUBLISHERS_BLOCKED.label());
+    private static @Nullable Warning waitingPublishers(BridgeSnapshot bridge) {
+        return warning(bridge, WarningKind.PUBLISHERS_BLOCKED.label());
     }
 
-    private static @Nullable SourceWarning clientRefusal(BridgeSnapshot bridge) {
+    private static @Nullable Warning clientRefusal(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
                 .filter(ClientProblems::isRefusal)
                 .findFirst()
                 .orElse(null);
     }
 
-    private static @Nullable SourceWarning warning(BridgeSnapshot bridge, String... kinds) {
+    private static @Nullable Warning warning(BridgeSnapshot bridge, String... kinds) {
         return bridge.sourceReport().warnings().stream()
                 .filter(warning -> List.of(kinds).contains(warning.kind()))
                 .findFirst()
@@ -338,17 +338,17 @@ public final class StatusRules {
     }
 
     /** Null if the finding does not come from a warning. */
-    private static @Nullable SourceWarning warningBehind(Finding finding, BridgeSnapshot bridge) {
+    private static @Nullable Warning warningBehind(Finding finding, BridgeSnapshot bridge) {
         return switch (finding) {
             case TASK_FAILED -> warning(bridge, BridgeWarnings.TASK_FAILED);
             case MULTIPLE_RECEIVERS -> warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS);
             case LOCAL_DISCONNECTED ->
                 warning(
                         bridge,
-                        SourceMonitor.Kind.CREDENTIALS_REFUSED.label(),
-                        SourceMonitor.Kind.CERTIFICATE_UNTRUSTED.label(),
-                        SourceMonitor.Kind.SESSION_RESUMING.label());
-            case SUBSCRIBING -> warning(bridge, SourceMonitor.Kind.SESSION_RESUMING.label());
+                        WarningKind.CREDENTIALS_REFUSED.label(),
+                        WarningKind.CERTIFICATE_UNTRUSTED.label(),
+                        WarningKind.SESSION_RESUMING.label());
+            case SUBSCRIBING -> warning(bridge, WarningKind.SESSION_RESUMING.label());
             case SOURCE_WARNING -> sourceWarning(bridge);
             case PUBLISHERS_WAIT -> waitingPublishers(bridge);
             case MOVE_PENDING -> pendingMove(bridge);
@@ -358,7 +358,7 @@ public final class StatusRules {
     }
 
     static @Nullable DeliveryProblem warningProblem(BridgeSnapshot bridge) {
-        SourceWarning warning = warningBehind(finding(bridge), bridge);
+        Warning warning = warningBehind(finding(bridge), bridge);
         return warning == null ? null : other(warning.message());
     }
 

@@ -2,8 +2,9 @@ package dev.mqttdq.egress.deadletter;
 
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.status.LossDetector;
 import dev.mqttdq.store.AppendListener;
-import dev.mqttdq.store.LimitDrops;
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
@@ -30,7 +31,7 @@ public final class DeadLetters {
 
     private final BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener;
     private final QueueCounters counters = new QueueCounters();
-    private final LimitDrops drops = new LimitDrops(counters);
+    private final LossDetector drops = new LossDetector(() -> counters.ownDrop(DropReason.LIMIT));
     private long maxBytes;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;

@@ -22,6 +22,7 @@ import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
@@ -343,7 +344,7 @@ public final class Unbatcher {
             } else if (gap && positions.isListenOnly()) {
                 gaps.warn(suppressed -> target.monitor()
                         .warn(
-                                SourceMonitor.Kind.BATCH_LOST,
+                                WarningKind.BATCH_LOST,
                                 true,
                                 "a batch for " + Printable.of(topic) + " is missing, and this receiver only listens",
                                 "Enable persistence at the broker, and raise its queue limit per client"));

@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress.direct;
 
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -29,23 +29,23 @@ public final class ClientProblems {
 
     private record Subject(String client, List<String> flows) {}
 
-    private record Problem(SourceWarning warning, List<String> flows, long atNanos) {}
+    private record Problem(Warning warning, List<String> flows, long atNanos) {}
 
     /** Each by client, oldest first. */
     private final Map<Group, Map<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
             .thenComparing(Group::degraded)
             .thenComparing(Group::lost, Comparator.reverseOrder()));
 
-    public static boolean isRefusal(SourceWarning warning) {
+    public static boolean isRefusal(Warning warning) {
         return warning.kind().equals(PUBLISH_REFUSED) || warning.kind().equals(SUBSCRIPTION_REFUSED);
     }
 
-    public void add(String client, SourceWarning warning, long nowNanos) {
+    public void add(String client, Warning warning, long nowNanos) {
         add(client, warning, List.of(), nowNanos);
     }
 
     /** @param flows the flows that it concerns; empty if its topic matches none */
-    public synchronized void add(String client, SourceWarning warning, List<String> flows, long nowNanos) {
+    public synchronized void add(String client, Warning warning, List<String> flows, long nowNanos) {
         Map<Subject, Problem> group = groups.computeIfAbsent(
                 new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
         Subject subject = new Subject(client, flows);
@@ -65,16 +65,16 @@ public final class ClientProblems {
     }
 
     /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */
-    public synchronized List<SourceWarning> recent(long nowNanos) {
+    public synchronized List<Warning> recent(long nowNanos) {
         return visible(nowNanos).map(Problem::warning).toList();
     }
 
     /** The first of the {@link #recent} problems that degrades this flow; null if none does. */
-    public synchronized @Nullable SourceWarning degrading(String flow, long nowNanos) {
+    public synchronized @Nullable Warning degrading(String flow, long nowNanos) {
         return visible(nowNanos)
                 .filter(problem -> problem.flows.contains(flow))
                 .map(Problem::warning)
-                .filter(SourceWarning::degraded)
+                .filter(Warning::degraded)
                 .findFirst()
                 .orElse(null);
     }

@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress.session;
 
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
+import dev.mqttdq.status.Warning;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,11 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings the active warnings about the source broker
  */
 public record IngressState(
-        boolean connected,
-        boolean subscribed,
-        @Nullable String problem,
-        Presence presence,
-        List<SourceWarning> warnings) {
+        boolean connected, boolean subscribed, @Nullable String problem, Presence presence, List<Warning> warnings) {
 
     IngressState(boolean connected, boolean subscribed, @Nullable String problem, Presence presence) {
         this(connected, subscribed, problem, presence, List.of());
@@ -30,7 +26,7 @@ public record IngressState(
         return problem != null
                 ? problem
                 : warnings.stream()
-                        .filter(SourceWarning::degraded)
+                        .filter(Warning::degraded)
                         .findFirst()
                         .map(warning -> warning.message() + ". " + warning.advice())
                         .orElse(null);
@@ -39,7 +35,7 @@ public record IngressState(
     /** The most severe warning of lost messages, with its remedy; null if there is none. */
     public @Nullable String loss() {
         return warnings.stream()
-                .filter(SourceWarning::lost)
+                .filter(Warning::lost)
                 .findFirst()
                 .map(warning -> warning.message() + ". " + warning.advice())
                 .orElse(null);

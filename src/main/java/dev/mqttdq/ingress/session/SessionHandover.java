@@ -2,12 +2,12 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.ingress.session.IngressState.Presence;
-import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionOwners;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -323,7 +323,7 @@ public final class SessionHandover {
         }
         context.monitor()
                 .warn(
-                        Kind.HANDOVER_INCOMPLETE,
+                        WarningKind.HANDOVER_INCOMPLETE,
                         true,
                         "the previous session '%s' could not be drained (%s) and may still hold messages"
                                 .formatted(Printable.of(old.wireClientId()), state.whyNotLeft()),

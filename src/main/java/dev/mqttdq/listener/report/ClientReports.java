@@ -2,12 +2,12 @@ package dev.mqttdq.listener.report;
 
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.status.Warning;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -115,7 +115,7 @@ public final class ClientReports {
             boolean degraded = outcome != Outcome.FAILED;
             problems.add(
                     client,
-                    new SourceWarning(
+                    new Warning(
                             ClientProblems.PUBLISH_REFUSED,
                             "the listener " + event,
                             refusal.advice(),
@@ -156,8 +156,7 @@ public final class ClientReports {
     public void refusedSubscription(String client, String topic, List<String> queues, String reason, String advice) {
         String event =
                 "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
-        SourceWarning warning =
-                new SourceWarning(ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
+        Warning warning = new Warning(ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
         List<String> flows = queues.stream().map(ListenerSources::nameOfQueue).toList();
         problems.add(client, warning, flows, nanoTime.getAsLong());
     }
@@ -223,7 +222,7 @@ public final class ClientReports {
 
     private void warnAndShow(String client, String kind, String event, String advice) {
         warn(kind, event + ". " + advice);
-        problems.add(client, new SourceWarning(kind, event, advice, false), nanoTime.getAsLong());
+        problems.add(client, new Warning(kind, event, advice, false), nanoTime.getAsLong());
     }
 
     public void keepAliveExpired(String client) {

@@ -12,7 +12,6 @@ import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.ingress.session.monitor.SourceWarning;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
@@ -23,6 +22,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
@@ -134,7 +134,7 @@ class UnbatcherIT {
         assertThat(stored()).filteredOn("alarm"::equals).hasSize(2);
         assertThat(confirmed("flood")).isPositive().isLessThan(400).isEqualTo(stored().size() - 2);
         assertThat(counters.dequeue()).as("dropped").isZero();
-        assertThat(monitor.warnings()).extracting(SourceWarning::message).anyMatch(text -> text.contains("is full"));
+        assertThat(monitor.warnings()).extracting(Warning::message).anyMatch(text -> text.contains("is full"));
 
         long next = confirmed("flood");
         List<Long> offsets = browse().stream().map(StoredMessage::offset).toList();
@@ -220,7 +220,7 @@ class UnbatcherIT {
         skippedSeconds.set(60);
         receive("site", true, 5L, 6, List.of("discarded"));
 
-        assertThat(monitor.warnings()).extracting(SourceWarning::kind).containsExactly("batch_lost");
+        assertThat(monitor.warnings()).extracting(Warning::kind).containsExactly("batch_lost");
         assertThat(stats.get())
                 .extracting(BatchStats::gaps, BatchStats::discarded)
                 .containsExactly(2L, 2L);

@@ -2,7 +2,6 @@ package dev.mqttdq.ingress.session.monitor;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Profile;
-import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.DropBaselines;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
@@ -12,6 +11,7 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.WarningKind;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -230,7 +230,7 @@ public final class BrokerDropWatch {
             counterFilter = null;
         }
         if (isObservable()) {
-            monitor.clear(Kind.LOSS_UNOBSERVABLE);
+            monitor.clear(WarningKind.LOSS_UNOBSERVABLE);
         } else if (readerFails || requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
             monitor.lossUnobservable(
                     "loss at " + source.displayName() + " cannot be observed, because no drop counter can be read",
@@ -306,7 +306,7 @@ public final class BrokerDropWatch {
             counterFilter = emqx ? EMQX_COUNTERS.value() : TOPIC;
             compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
             // The counter replaces this guess.
-            monitor.clear(Kind.BROKER_BACKLOG);
+            monitor.clear(WarningKind.BROKER_BACKLOG);
         }
     }
 
@@ -329,7 +329,9 @@ public final class BrokerDropWatch {
     }
 
     private boolean hadBacklog() {
-        return hadBurst || monitor.isActive(Kind.BROKER_BACKLOG) || monitor.isActive(Kind.BROKER_QUEUE_FULL);
+        return hadBurst
+                || monitor.isActive(WarningKind.BROKER_BACKLOG)
+                || monitor.isActive(WarningKind.BROKER_QUEUE_FULL);
     }
 
     private void report(long dropped, boolean degraded, String when) {
@@ -342,7 +344,7 @@ public final class BrokerDropWatch {
                     ? "Raise max_queued_messages"
                     : "Raise mqtt.max_mqueue_len and set force_shutdown.enable = false, or enable durable_sessions,";
             monitor.warn(
-                    Kind.BROKER_DROPS,
+                    WarningKind.BROKER_DROPS,
                     degraded && !monitor.readsBrokerQueues(subscription),
                     String.format(
                             Locale.ROOT,

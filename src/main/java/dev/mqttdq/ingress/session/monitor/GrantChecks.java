@@ -2,13 +2,14 @@ package dev.mqttdq.ingress.session.monitor;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.ingress.session.monitor.SourceMonitor.Kind;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.SharedSubscriptionProbe;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -25,14 +26,14 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
      * @param afterBan whether the broker seems to have banned it since its last connection
      */
     public void connected(Connack connack, boolean sessionExpected, boolean afterBan) {
-        monitor.clear(Kind.CREDENTIALS_REFUSED);
-        monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
+        monitor.clear(WarningKind.CREDENTIALS_REFUSED);
+        monitor.clear(WarningKind.CERTIFICATE_UNTRUSTED);
         BrokerSettings source = subscription.source();
         boolean sessionLost = sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent();
         if (sessionLost && monitor.readsBrokerQueues(subscription)) {
             monitor.sessionOfQueuesLost();
             monitor.warn(
-                    Kind.SESSION_LOST,
+                    WarningKind.SESSION_LOST,
                     false,
                     "%s no longer has the session '%s'; messages may be lost, unless the filters read durable queues"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
@@ -40,7 +41,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         } else if (sessionLost && afterBan) {
             monitor.countLostSession();
             monitor.warn(
-                    Kind.SESSION_LOST,
+                    WarningKind.SESSION_LOST,
                     true,
                     "%s no longer has the session '%s', probably because it banned the client, so its messages are lost"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
@@ -49,7 +50,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         } else if (sessionLost) {
             monitor.countLostSession();
             monitor.warn(
-                    Kind.SESSION_LOST,
+                    WarningKind.SESSION_LOST,
                     true,
                     "%s no longer has the session '%s', so messages published while it was disconnected are lost"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
@@ -59,7 +60,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
         if (monitor.recordLogin() && connack.sessionPresent()) {
             monitor.warn(
-                    Kind.RESUMED_AFTER_REFUSAL,
+                    WarningKind.RESUMED_AFTER_REFUSAL,
                     true,
                     "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto does with an acl_file"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
@@ -68,7 +69,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         Duration expiry = connack.features().sessionExpiry();
         if (expiry != null && expiry.compareTo(source.sessionExpiry()) < 0) {
             monitor.warn(
-                    Kind.SESSION_EXPIRY_REDUCED,
+                    WarningKind.SESSION_EXPIRY_REDUCED,
                     true,
                     String.format(
                             Locale.ROOT,
@@ -79,13 +80,13 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                     "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
                             .formatted(source.key()));
         } else {
-            monitor.clear(Kind.SESSION_EXPIRY_REDUCED);
+            monitor.clear(WarningKind.SESSION_EXPIRY_REDUCED);
         }
         if (connack.features().version() == ProtocolVersion.V5) {
-            monitor.clear(Kind.LEGACY_PROTOCOL);
+            monitor.clear(WarningKind.LEGACY_PROTOCOL);
         } else {
             monitor.warn(
-                    Kind.LEGACY_PROTOCOL,
+                    WarningKind.LEGACY_PROTOCOL,
                     false,
                     "the connection to %s uses MQTT 3.1.1, which does not preserve the retain flag or message properties"
                             .formatted(source.displayName()),
@@ -97,12 +98,12 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     public void subscribed(Qos granted) {
         BrokerSettings source = subscription.source();
         if (granted.compareTo(source.subscribeQos()) >= 0) {
-            monitor.clear(Kind.QOS_DOWNGRADED);
+            monitor.clear(WarningKind.QOS_DOWNGRADED);
             return;
         }
         boolean lossy = granted == Qos.AT_MOST_ONCE;
         monitor.warn(
-                Kind.QOS_DOWNGRADED,
+                WarningKind.QOS_DOWNGRADED,
                 lossy,
                 String.format(
                         Locale.ROOT,
@@ -119,15 +120,15 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     public void disconnected(RemoteException reason) {
-        monitor.clear(Kind.CREDENTIALS_REFUSED);
-        monitor.clear(Kind.CERTIFICATE_UNTRUSTED);
+        monitor.clear(WarningKind.CREDENTIALS_REFUSED);
+        monitor.clear(WarningKind.CERTIFICATE_UNTRUSTED);
         String section = subscription.source().key();
         String cause = String.valueOf(reason.getMessage());
         if (reason.refusesCredentials()) {
             monitor.recordRefusal();
-            monitor.cannotConnect(Kind.CREDENTIALS_REFUSED, cause, SourceWarning.credentialsAdvice(section));
+            monitor.cannotConnect(WarningKind.CREDENTIALS_REFUSED, cause, Warning.credentialsAdvice(section));
         } else if (reason.isUntrustedCertificate()) {
-            monitor.cannotConnect(Kind.CERTIFICATE_UNTRUSTED, cause, SourceWarning.certificateAdvice(section));
+            monitor.cannotConnect(WarningKind.CERTIFICATE_UNTRUSTED, cause, Warning.certificateAdvice(section));
         }
     }
 
@@ -142,7 +143,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     private void resuming(String silence, Duration waited) {
         BrokerSettings source = subscription.source();
         monitor.warn(
-                Kind.SESSION_RESUMING,
+                WarningKind.SESSION_RESUMING,
                 false,
                 String.format(
                         Locale.ROOT,
@@ -155,16 +156,16 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     public void resumeEnded() {
-        monitor.clear(Kind.SESSION_RESUMING);
+        monitor.clear(WarningKind.SESSION_RESUMING);
     }
 
     /** @param conflict null if there is none */
     public void clientIdConflict(@Nullable String conflict) {
         if (conflict == null) {
-            monitor.clear(Kind.CLIENT_ID_CONFLICT);
+            monitor.clear(WarningKind.CLIENT_ID_CONFLICT);
         } else {
             monitor.warn(
-                    Kind.CLIENT_ID_CONFLICT,
+                    WarningKind.CLIENT_ID_CONFLICT,
                     true,
                     conflict,
                     "Give each site its own " + subscription.source().key() + ".clientid_prefix");
@@ -174,10 +175,10 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     /** @param bridges those that hold up the session that this bridge shares with them; empty if none does */
     public void blockedBy(List<String> bridges) {
         if (bridges.isEmpty()) {
-            monitor.clear(Kind.SHARED_SESSION_BLOCKED);
+            monitor.clear(WarningKind.SHARED_SESSION_BLOCKED);
         } else {
             monitor.warn(
-                    Kind.SHARED_SESSION_BLOCKED,
+                    WarningKind.SHARED_SESSION_BLOCKED,
                     true,
                     "no messages arrive, because the session '%s' is shared with a bridge that is not storing its own: %s"
                             .formatted(Printable.of(subscription.wireClientId()), String.join(", ", bridges)),
@@ -187,10 +188,10 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
 
     public void shareGroupVerified(boolean verified) {
         if (verified) {
-            monitor.clear(Kind.SHARED_SUBSCRIPTION_UNVERIFIED);
+            monitor.clear(WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED);
         } else {
             monitor.warn(
-                    Kind.SHARED_SUBSCRIPTION_UNVERIFIED,
+                    WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED,
                     true,
                     subscription.source().displayName()
                             + " accepted a shared subscription but did not deliver a test message through it",
@@ -201,7 +202,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
 
     public void backlogReached(int limit) {
         monitor.warn(
-                Kind.BROKER_QUEUE_FULL,
+                WarningKind.BROKER_QUEUE_FULL,
                 true,
                 String.format(
                         Locale.ROOT,
@@ -216,9 +217,9 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
      * nothing.
      */
     public void windowSaturated(int ceiling) {
-        if (!monitor.isActive(Kind.BROKER_BACKLOG)) {
+        if (!monitor.isActive(WarningKind.BROKER_BACKLOG)) {
             monitor.warn(
-                    Kind.BROKER_BACKLOG,
+                    WarningKind.BROKER_BACKLOG,
                     false,
                     String.format(
                             Locale.ROOT,

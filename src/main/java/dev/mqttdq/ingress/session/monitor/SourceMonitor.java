@@ -3,9 +3,10 @@ package dev.mqttdq.ingress.session.monitor;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -20,61 +21,26 @@ import org.slf4j.LoggerFactory;
 import org.springframework.format.annotation.DurationFormat.Style;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
-/** Logs, counts and keeps the {@link SourceWarning}s of one bridge or queue. Thread-safe. */
+/** Logs, counts and keeps the {@link Warning}s of one bridge or queue. Thread-safe. */
 public final class SourceMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(SourceMonitor.class);
     private static final long EVENT_VISIBLE = Duration.ofMinutes(5).toNanos();
 
-    /** The kinds of warning, in order of severity. An event expires; any other warning stays until it is cleared. */
-    public enum Kind implements Labelled {
-        CLIENT_ID_CONFLICT(false),
-        CREDENTIALS_REFUSED(false),
-        CERTIFICATE_UNTRUSTED(false),
-        SESSION_RESUMING(false),
-        SITE_CONFLICT(true),
-        SHARED_SESSION_BLOCKED(false),
-        SESSION_LOST(true),
-        BROKER_DROPS(true),
-        BROKER_QUEUE_FULL(true),
-        MESSAGE_DISCARDED(true),
-        RESUMED_AFTER_REFUSAL(true),
-        PUBLISHERS_BLOCKED(false),
-        CLIENT_REFUSED(false),
-        BATCH_LOST(true),
-        RECEIPT_FAILED(true),
-        SHARED_SUBSCRIPTION_UNVERIFIED(false),
-        HANDOVER_INCOMPLETE(false),
-        MOVE_PENDING(false),
-        QOS_DOWNGRADED(false),
-        SESSION_EXPIRY_REDUCED(false),
-        SPARKPLUG_REORDERED(false),
-        BROKER_BACKLOG(true),
-        UNSUBSCRIBE_PENDING(false),
-        LEGACY_PROTOCOL(false),
-        LOSS_UNOBSERVABLE(false);
+    private static final Set<WarningKind> LOSSES = EnumSet.of(
+            WarningKind.SITE_CONFLICT,
+            WarningKind.SESSION_LOST,
+            WarningKind.BROKER_DROPS,
+            WarningKind.BROKER_QUEUE_FULL,
+            WarningKind.MESSAGE_DISCARDED,
+            WarningKind.BATCH_LOST);
 
-        private final boolean event;
-
-        Kind(boolean event) {
-            this.event = event;
-        }
-    }
-
-    private static final Set<Kind> LOSSES = EnumSet.of(
-            Kind.SITE_CONFLICT,
-            Kind.SESSION_LOST,
-            Kind.BROKER_DROPS,
-            Kind.BROKER_QUEUE_FULL,
-            Kind.MESSAGE_DISCARDED,
-            Kind.BATCH_LOST);
-
-    private record Raised(SourceWarning warning, long atNanos) {}
+    private record Raised(Warning warning, long atNanos) {}
 
     private final String name;
     private final LongSupplier nanoTime;
-    private final Map<Kind, Raised> raised = new EnumMap<>(Kind.class);
-    private final Map<Kind, RepeatedWarning> eventWarnings = new EnumMap<>(Kind.class);
+    private final Map<WarningKind, Raised> raised = new EnumMap<>(WarningKind.class);
+    private final Map<WarningKind, RepeatedWarning> eventWarnings = new EnumMap<>(WarningKind.class);
     private final RepeatedWarning batchWarnings;
     private final RepeatedWarning echoWarnings;
 
@@ -100,7 +66,7 @@ public final class SourceMonitor {
     }
 
     /** The active warnings, most severe first. */
-    public synchronized List<SourceWarning> warnings() {
+    public synchronized List<Warning> warnings() {
         long now = nanoTime.getAsLong();
         raised.entrySet().removeIf(entry -> entry.getKey().event && now - entry.getValue().atNanos >= EVENT_VISIBLE);
         return raised.values().stream().map(Raised::warning).toList();
@@ -152,7 +118,7 @@ public final class SourceMonitor {
             sessionsLost += sessionsInDoubt;
             sessionsInDoubt = 0;
             warn(
-                    Kind.SESSION_LOST,
+                    WarningKind.SESSION_LOST,
                     true,
                     "the broker has lost the session and its messages, and " + Printable.of(filter.value())
                             + " seems to be a shared subscription instead of a queue",
@@ -180,7 +146,7 @@ public final class SourceMonitor {
     }
 
     /** Shows a warning, and logs it unless it is an unchanged condition. */
-    public synchronized void warn(Kind kind, boolean degraded, String message, String advice) {
+    public synchronized void warn(WarningKind kind, boolean degraded, String message, String advice) {
         Raised before = raised.get(kind);
         if (kind.event) {
             eventWarnings
@@ -195,35 +161,35 @@ public final class SourceMonitor {
 
     /** Shows that a message was dropped; the caller logs it. */
     public void messageDiscarded(String message, String advice) {
-        show(Kind.MESSAGE_DISCARDED, true, message, advice);
+        show(WarningKind.MESSAGE_DISCARDED, true, message, advice);
     }
 
     /** The connection logs the refusal, and being disconnected already degrades the status. */
-    void cannotConnect(Kind kind, String message, String advice) {
+    void cannotConnect(WarningKind kind, String message, String advice) {
         show(kind, false, message, advice);
     }
 
     /** This is not logged, because it is the normal state with most brokers. */
     void lossUnobservable(String message, String advice) {
-        show(Kind.LOSS_UNOBSERVABLE, false, message, advice);
+        show(WarningKind.LOSS_UNOBSERVABLE, false, message, advice);
     }
 
     /** Shows a refusal at the listener, which logs it. Null clears that. */
-    public synchronized void clientRefused(@Nullable SourceWarning refusal) {
+    public synchronized void clientRefused(@Nullable Warning refusal) {
         if (refusal == null) {
-            clear(Kind.CLIENT_REFUSED);
+            clear(WarningKind.CLIENT_REFUSED);
         } else {
-            raised.put(Kind.CLIENT_REFUSED, new Raised(refusal, nanoTime.getAsLong()));
+            raised.put(WarningKind.CLIENT_REFUSED, new Raised(refusal, nanoTime.getAsLong()));
         }
     }
 
     /** @param fullBridge holds up publishers that also publish to this bridge or queue; null if none does */
     public void publishersBlockedBy(@Nullable String fullBridge) {
         if (fullBridge == null) {
-            clear(Kind.PUBLISHERS_BLOCKED);
+            clear(WarningKind.PUBLISHERS_BLOCKED);
         } else {
             show(
-                    Kind.PUBLISHERS_BLOCKED,
+                    WarningKind.PUBLISHERS_BLOCKED,
                     true,
                     "bridge " + fullBridge
                             + " is full and has queue.when_full = wait, which holds up the topics that both receive",
@@ -235,7 +201,7 @@ public final class SourceMonitor {
     /** Like {@link #publishersBlockedBy}, which also clears it. */
     public void publishersBlockedByQueue(String queue) {
         show(
-                Kind.PUBLISHERS_BLOCKED,
+                WarningKind.PUBLISHERS_BLOCKED,
                 true,
                 "queue " + queue + " is full and has when_full = wait, which holds up the topics that both receive",
                 "Add consumers to queue " + queue + ", raise its limits, or remove its when_full");
@@ -244,11 +210,11 @@ public final class SourceMonitor {
     /** @param bridges have not subscribed to the topics that move to them; none clears the warning */
     public void moveAwaits(List<String> bridges) {
         if (bridges.isEmpty()) {
-            clear(Kind.MOVE_PENDING);
+            clear(WarningKind.MOVE_PENDING);
         } else {
             String names = String.join(", ", bridges);
             warn(
-                    Kind.MOVE_PENDING,
+                    WarningKind.MOVE_PENDING,
                     true,
                     "this bridge keeps receiving its former topics until they are subscribed by " + names,
                     "Fix the problem that the status of " + names + " reports");
@@ -258,14 +224,14 @@ public final class SourceMonitor {
     /** Shows or clears the wait for the backlog of an old subscription. It is normal after an edit. */
     public void unsubscribePending(BrokerSettings source, boolean pending) {
         if (!pending) {
-            clear(Kind.UNSUBSCRIBE_PENDING);
+            clear(WarningKind.UNSUBSCRIBE_PENDING);
             return;
         }
         String delay = source.fixedUnsubscribeDelay()
                 .map(fixed -> DurationFormatterUtils.print(fixed, Style.COMPOSITE))
                 .orElse("auto");
         show(
-                Kind.UNSUBSCRIBE_PENDING,
+                WarningKind.UNSUBSCRIBE_PENDING,
                 false,
                 "the subscription from before an edit is kept so that its backlog arrives, and new messages can be duplicated ("
                         + source.key() + ".unsubscribe_delay = " + delay + ")",
@@ -275,7 +241,7 @@ public final class SourceMonitor {
     /** Does not degrade the status, because the bridge keeps its guarantees. */
     public void sparkplugReordered(String topic) {
         warn(
-                Kind.SPARKPLUG_REORDERED,
+                WarningKind.SPARKPLUG_REORDERED,
                 false,
                 Printable.of(topic)
                         + " is a Sparkplug topic, which needs order across topics, but the bridge has several partitions",
@@ -285,7 +251,7 @@ public final class SourceMonitor {
     /** A message was skipped for a site tag that another running instance has added. */
     public void siteConflict(String site, String topic) {
         warnRarely(
-                Kind.SITE_CONFLICT,
+                WarningKind.SITE_CONFLICT,
                 "another instance uses the same site '" + Printable.of(site) + "', so its message for "
                         + Printable.of(topic) + " was skipped as an echo",
                 "Give each site its own value of site, such as ${site_id}");
@@ -294,7 +260,7 @@ public final class SourceMonitor {
     /** A batch has arrived without its predecessor, and its sender does not ask for receipts. */
     public void batchLost(String topic) {
         warnRarely(
-                Kind.BATCH_LOST,
+                WarningKind.BATCH_LOST,
                 "a batch for " + Printable.of(topic) + " is missing",
                 "Set batch.receipts = true at the sender, or enable persistence at the broker");
     }
@@ -302,7 +268,7 @@ public final class SourceMonitor {
     /** A sender that waits for receipts does not resend a missing batch, so something else has confirmed it. */
     public void gapNotResent(String topic) {
         warnRarely(
-                Kind.BATCH_LOST,
+                WarningKind.BATCH_LOST,
                 "the batches for " + Printable.of(topic)
                         + " are discarded, because an earlier one is missing and the sender does not resend it",
                 "Make sure that no other receiver confirms this batch topic");
@@ -310,7 +276,7 @@ public final class SourceMonitor {
 
     public void receiptsWithheld(String topic) {
         warnRarely(
-                Kind.RECEIPT_FAILED,
+                WarningKind.RECEIPT_FAILED,
                 "the queue is full, so the receipts for " + Printable.of(topic)
                         + " are withheld and the sender keeps its messages",
                 "Increase throughput to the remote, or raise queue.max_total_bytes");
@@ -318,28 +284,27 @@ public final class SourceMonitor {
 
     public void receiptFailed(String message) {
         warnRarely(
-                Kind.RECEIPT_FAILED,
+                WarningKind.RECEIPT_FAILED,
                 message,
                 "Allow this service to publish below the batch topic; until then the sender keeps resending");
     }
 
-    private synchronized void warnRarely(Kind kind, String message, String advice) {
+    private synchronized void warnRarely(WarningKind kind, String message, String advice) {
         batchWarnings.warn(
                 suppressed -> log.warn("{}: {}. {}{}", name, message, advice, RepeatedWarning.suppressed(suppressed)));
         show(kind, true, message, advice);
     }
 
-    private synchronized void show(Kind kind, boolean degraded, String message, String advice) {
-        SourceWarning warning =
-                new SourceWarning(kind.label(), message, advice, degraded, degraded && LOSSES.contains(kind));
+    private synchronized void show(WarningKind kind, boolean degraded, String message, String advice) {
+        Warning warning = new Warning(kind.label(), message, advice, degraded, degraded && LOSSES.contains(kind));
         raised.put(kind, new Raised(warning, nanoTime.getAsLong()));
     }
 
-    synchronized boolean isActive(Kind kind) {
+    synchronized boolean isActive(WarningKind kind) {
         return warnings().stream().anyMatch(warning -> warning.kind().equals(kind.label()));
     }
 
-    synchronized void clear(Kind kind) {
+    synchronized void clear(WarningKind kind) {
         raised.remove(kind);
     }
 

@@ -1,11 +1,11 @@
-package dev.mqttdq.store;
+package dev.mqttdq.status;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Detects that a partition drops messages for one reason, by comparing its counter. Thread-safe. */
-public final class LimitDrops {
+public final class LossDetector {
 
     /** How long the status shows any loss after it was noticed. */
     public static final Duration SHOWN = Duration.ofMinutes(5);
@@ -17,15 +17,7 @@ public final class LimitDrops {
     private long seen;
     private @Nullable Long noticedAtNanos;
 
-    public LimitDrops(QueueCounters counters) {
-        this(counters, DropReason.LIMIT);
-    }
-
-    public LimitDrops(QueueCounters counters, DropReason reason) {
-        this(() -> counters.drop(reason) - counters.inherited(reason));
-    }
-
-    public LimitDrops(LongSupplier counter) {
+    public LossDetector(LongSupplier counter) {
         this.counter = counter;
     }
 

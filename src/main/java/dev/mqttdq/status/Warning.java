@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress.session.monitor;
+package dev.mqttdq.status;
 
 /**
  * A condition at the source broker that loses messages or weakens a guarantee.
@@ -9,14 +9,14 @@ package dev.mqttdq.ingress.session.monitor;
  * @param degraded Whether it prevents the status ok
  * @param lost Whether messages were lost, certainly or probably
  */
-public record SourceWarning(String kind, String message, String advice, boolean degraded, boolean lost) {
+public record Warning(String kind, String message, String advice, boolean degraded, boolean lost) {
 
-    public SourceWarning(String kind, String message, String advice, boolean degraded) {
+    public Warning(String kind, String message, String advice, boolean degraded) {
         this(kind, message, advice, degraded, false);
     }
 
     public boolean reportsClientIdConflict() {
-        return kind.equals(SourceMonitor.Kind.CLIENT_ID_CONFLICT.label());
+        return kind.equals(WarningKind.CLIENT_ID_CONFLICT.label());
     }
 
     /** @param section of the broker that has refused the credentials, such as {@code remotes.cloud} */
