@@ -170,7 +170,7 @@ class ArchitectureTest {
                 .resideInAPackage(root + ".egress.*")
                 .should()
                 .dependOnClassesThat()
-                .haveNameMatching(".*[.](CloseDiagnosis|LinkWarning|SupervisedConnection)")),
+                .haveNameMatching(".*[.](CloseDiagnosis|Warning|SupervisedConnection)")),
         NOBODY_IMPORTS_THE_API(root -> onlyIn(root + ".api..", root + ".api..")),
         NOBODY_IMPORTS_THE_ROOT(root -> onlyIn(root, root)),
         ONLY_THE_DISK_ENGINE_KNOWS_H2(root -> onlyIn(root + ".store.disk..", "org.h2..")),

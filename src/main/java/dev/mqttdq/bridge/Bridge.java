@@ -192,7 +192,7 @@ final class Bridge implements Running {
             context.sources().add(settings.name(), restore);
             watchRetained(restore);
         }
-        counters.warnings().clear();
+        counters.clearOwnWarnings();
         if (unbatcher != null) {
             // The listener has no subscriptions for receipts, and its PUBACK proves as much.
             unbatcher.listenOnly(
@@ -264,7 +264,7 @@ final class Bridge implements Running {
     /** Connects to the destination with new settings, and applies those that are read for each message. */
     void restartOutbound(BridgeSettings next) {
         outbound.replace(next);
-        counters.warnings().clear();
+        counters.clearOwnWarnings();
         reconfigure(next);
         if (paused) {
             connectors().pause(true);
@@ -416,7 +416,7 @@ final class Bridge implements Running {
         boolean stalled = StatusRules.isStalled(idle, buffers);
         Error error = ingressLoop.error() == null ? connectors.error() : ingressLoop.error();
         if (error != null) {
-            counters.warnings().taskFailed(error);
+            counters.taskFailed(error);
         }
         return counters.snapshot(
                         now,

@@ -1,9 +1,9 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.bridge.status.BatchWatch;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
-import dev.mqttdq.bridge.status.BridgeWarnings;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.Losses;
@@ -20,6 +20,7 @@ import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.Settlement;
@@ -67,7 +68,7 @@ final class BridgeCounters {
     private final LongSupplier nanoTime;
     private final MeterRegistry registry;
     private final SourceMonitor source;
-    private final BridgeWarnings warnings;
+    private final BatchWatch batchWatch;
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
@@ -76,7 +77,7 @@ final class BridgeCounters {
         this.nanoTime = nanoTime;
         this.registry = registry;
         source = new SourceMonitor(bridge, nanoTime);
-        warnings = new BridgeWarnings(bridge, nanoTime);
+        batchWatch = new BatchWatch(bridge, source.registry());
         enqueue = timer("mqtt_dq_enqueue_latency", "Latency from receiving a message to storing it", bridge);
         publish = timer("mqtt_dq_publish_latency", "Latency from publishing a message to its acknowledgement", bridge);
     }
@@ -93,8 +94,19 @@ final class BridgeCounters {
         return source;
     }
 
-    BridgeWarnings warnings() {
-        return warnings;
+    /** Shows an error that has ended one of the bridge's tasks, and that its loop has logged. */
+    void taskFailed(Error error) {
+        source.registry()
+                .raise(
+                        WarningKind.TASK_FAILED,
+                        error.getClass().getName(),
+                        "Restart the service. Raise -Xmx after an OutOfMemoryError, and report any other error with its stack trace from the log");
+    }
+
+    /** Clears the warnings that do not come from the source. The bridge was rebuilt, possibly with other settings. */
+    void clearOwnWarnings() {
+        source.registry().clear(WarningKind.TASK_FAILED);
+        batchWatch.reset();
     }
 
     DeliveryTap tap() {
@@ -153,7 +165,7 @@ final class BridgeCounters {
 
     void batches(BatchStats more) {
         batches.accumulateAndGet(more, BatchStats::plus);
-        warnings.observe(more);
+        batchWatch.observe(more);
     }
 
     /** The unsettled messages, according to the counters. */
@@ -204,7 +216,7 @@ final class BridgeCounters {
                 stalled,
                 false,
                 new SourceReport(
-                        settings.enable() ? warnings.with(source.warnings()) : List.of(),
+                        settings.enable() ? source.warnings() : List.of(),
                         source.sessionsLost(),
                         source.brokerDrops(),
                         source.echoes()),
@@ -215,7 +227,7 @@ final class BridgeCounters {
     }
 
     void restarted() {
-        losses.restart(nanoTime.getAsLong());
+        losses.restart();
     }
 
     /** The bridge is no longer configured. */

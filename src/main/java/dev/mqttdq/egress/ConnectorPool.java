@@ -15,8 +15,8 @@ import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
-import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.mqtt.client.RenewedFiles;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,7 +199,7 @@ public final class ConnectorPool {
     }
 
     /** The active conclusions about the remote, most severe first. */
-    public List<LinkWarning> warnings() {
+    public List<Warning> warnings() {
         return Stream.concat(
                         Stream.ofNullable(connections.downgrade()),
                         runtime.network().warnings(settings.remote()).stream())

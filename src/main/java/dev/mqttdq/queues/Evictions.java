@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.status.LossDetector;
+import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import java.util.EnumMap;
@@ -68,7 +68,7 @@ final class Evictions implements QueueCounters.EvictionObserver {
             long now = nanoTime.getAsLong();
             Map<String, Long> groups = recent.groups();
             groups.remove(group);
-            groups.values().removeIf(at -> now - at > LossDetector.SHOWN.toNanos());
+            groups.values().removeIf(at -> now - at > WarningKind.EVENT_VISIBLE.toNanos());
             if (groups.size() == NAMED_GROUPS) {
                 groups.remove(groups.keySet().iterator().next());
             }

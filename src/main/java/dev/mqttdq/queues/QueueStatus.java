@@ -2,12 +2,12 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueFinding.Kind;
 import dev.mqttdq.status.LossDetector;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
@@ -115,7 +115,7 @@ final class QueueStatus {
                 session.problem(),
                 session.presence(),
                 session.warnings().stream()
-                        .filter(warning -> !ClientProblems.isRefusal(warning))
+                        .filter(warning -> !warning.reportsRefusal())
                         .toList());
     }
 
@@ -172,7 +172,7 @@ final class QueueStatus {
         Optional.ofNullable(dispatched.silentFinding).ifPresent(found::add);
         found.addAll(dispatched.findings);
         queue.session().warnings().stream()
-                .filter(ClientProblems::isRefusal)
+                .filter(Warning::reportsRefusal)
                 .forEach(refusal -> found.add(Kind.CLIENT_REFUSED.with(refusal.message() + ". " + refusal.advice())));
         if (skippedOutcomes.hasRecentLoss(false, nowNanos)) {
             found.add(

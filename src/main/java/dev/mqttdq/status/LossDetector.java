@@ -2,20 +2,28 @@ package dev.mqttdq.status;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
-/** Detects that a partition drops messages for one reason, by comparing its counter. Thread-safe. */
+/**
+ * Detects message loss by comparing a drop counter with its previous value. A loss is therefore recent from the first
+ * check after it, however long ago it happened, until {@link WarningKind#EVENT_VISIBLE} has passed without another.
+ * Thread-safe.
+ */
 public final class LossDetector {
 
-    /** How long the status shows any loss after it was noticed. */
-    public static final Duration SHOWN = Duration.ofMinutes(5);
-
     /** A loss has ended once no further one was noticed for this long. */
-    public static final Duration ONGOING = Duration.ofSeconds(15);
+    private static final Duration ONGOING = Duration.ofSeconds(15);
+
+    private static final double NANOS_PER_MINUTE =
+            (double) Duration.ofMinutes(1).toNanos();
 
     private final LongSupplier counter;
     private long seen;
-    private @Nullable Long noticedAtNanos;
+
+    /** The messages of the recent loss; 0 if there is none. */
+    private long lost;
+
+    private long firstNoticedNanos;
+    private long lastNoticedNanos;
 
     public LossDetector(LongSupplier counter) {
         this.counter = counter;
@@ -23,16 +31,39 @@ public final class LossDetector {
 
     /** @param kept whether the messages dropped since the last call became dead letters, and so are not lost */
     public synchronized boolean hasRecentLoss(boolean kept, long nowNanos) {
+        if (nowNanos - lastNoticedNanos >= WarningKind.EVENT_VISIBLE.toNanos()) {
+            lost = 0;
+        }
         long dropped = counter.getAsLong();
         if (dropped > seen && !kept) {
-            noticedAtNanos = nowNanos;
+            if (lost == 0) {
+                firstNoticedNanos = nowNanos;
+            }
+            lost += dropped - seen;
+            lastNoticedNanos = nowNanos;
         }
         seen = dropped;
-        return noticedAtNanos != null && nowNanos - noticedAtNanos < SHOWN.toNanos();
+        return lost > 0;
     }
 
     /** Whether the loss that {@link #hasRecentLoss} has reported continues. */
     public synchronized boolean isOngoing(long nowNanos) {
-        return noticedAtNanos != null && nowNanos - noticedAtNanos < ONGOING.toNanos();
+        return lost > 0 && nowNanos - lastNoticedNanos < ONGOING.toNanos();
+    }
+
+    /** The number of messages in the loss that {@link #hasRecentLoss} has reported. */
+    public synchronized long lost() {
+        return lost;
+    }
+
+    /** The rate of that loss, averaged over at least a minute. */
+    public synchronized double lostPerMinute(long nowNanos) {
+        return lost / Math.max(1, (nowNanos - firstNoticedNanos) / NANOS_PER_MINUTE);
+    }
+
+    /** Forgets all drops so far. */
+    public synchronized void reset() {
+        seen = counter.getAsLong();
+        lost = 0;
     }
 }

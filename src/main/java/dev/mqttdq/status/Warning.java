@@ -1,7 +1,8 @@
 package dev.mqttdq.status;
 
 /**
- * A condition at the source broker that loses messages or weakens a guarantee.
+ * A condition that loses messages, weakens a guarantee or wastes traffic. The kind is the label of a
+ * {@link WarningKind}, and not the constant, because a newer peer may send one that this release does not know.
  *
  * @param kind A stable identifier, such as session_lost
  * @param message What was observed
@@ -11,23 +12,17 @@ package dev.mqttdq.status;
  */
 public record Warning(String kind, String message, String advice, boolean degraded, boolean lost) {
 
-    public Warning(String kind, String message, String advice, boolean degraded) {
-        this(kind, message, advice, degraded, false);
+    public boolean is(WarningKind other) {
+        return kind.equals(other.label());
     }
 
-    public boolean reportsClientIdConflict() {
-        return kind.equals(WarningKind.CLIENT_ID_CONFLICT.label());
+    /** Whether the listener has refused a client's message or subscription. */
+    public boolean reportsRefusal() {
+        return is(WarningKind.PUBLISH_REFUSED) || is(WarningKind.SUBSCRIPTION_REFUSED);
     }
 
-    /** @param section of the broker that has refused the credentials, such as {@code remotes.cloud} */
-    public static String credentialsAdvice(String section) {
-        return "Wrong user name or password: correct the credentials in " + section
-                + ". If they are right, allow this client at the broker";
-    }
-
-    /** @param section of the broker whose certificate no trusted CA has signed */
-    public static String certificateAdvice(String section) {
-        return "The broker's certificate is not trusted: set " + section
-                + ".ssl.cacertfile to the certificate of the CA that issued it, and have the broker send any intermediate certificates";
+    /** The same warning without its effect on the status, for a case in which it is probably harmless. */
+    public Warning asNotice() {
+        return new Warning(kind, message, advice, false, false);
     }
 }

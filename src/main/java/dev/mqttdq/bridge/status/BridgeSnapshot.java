@@ -13,7 +13,6 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.lifecycle.History;
-import dev.mqttdq.mqtt.client.LinkWarning;
 import dev.mqttdq.status.Warning;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -186,17 +185,17 @@ public record BridgeSnapshot(
     }
 
     /**
-     * Adds what the connections of a running bridge have shown.
+     * Adds what the connections of a running bridge have shown. Those to the remote lose no message, so their warnings
+     * are notices.
      *
      * @param version in use at the remote; null while disconnected
      */
-    public BridgeSnapshot withLinks(
-            @Nullable ProtocolVersion version, List<LinkWarning> ofSource, List<LinkWarning> ofRemote) {
+    public BridgeSnapshot withLinks(@Nullable ProtocolVersion version, List<Warning> ofSource, List<Warning> ofRemote) {
         List<Warning> warnings = Stream.concat(
-                        ofSource.stream().map(warning -> shown(warning, warning.losesIncoming())),
+                        ofSource.stream(),
                         ofRemote.stream()
                                 .filter(warning -> !ofSource.contains(warning))
-                                .map(warning -> shown(warning, false)))
+                                .map(Warning::asNotice))
                 .toList();
         return Records.copy(
                 BridgeSnapshot.class,
@@ -216,10 +215,6 @@ public record BridgeSnapshot(
                 .map(wait -> link.retryingAt(clock.instant().plus(wait).truncatedTo(ChronoUnit.SECONDS)))
                 .map(retrying -> Records.copy(BridgeSnapshot.class, this, Map.of("link", retrying)))
                 .orElse(this);
-    }
-
-    private static Warning shown(LinkWarning warning, boolean degraded) {
-        return new Warning(warning.kind(), warning.message(), warning.advice(), degraded);
     }
 
     BridgeSnapshot with(Outlook next) {

@@ -1,7 +1,6 @@
 package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
-import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.status.Warning;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +33,12 @@ final class LossRules {
                     .describe(losing.reason(), report.lossEnded());
         }
         if (report.droppingDeadLetters()) {
-            return new Loss(
-                    report.lossEnded()
-                            ? LOST + "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped"
-                            : LOSING
-                                    + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
-                    "Raise queue.dead_letter_bytes",
-                    null);
+            String sentence =
+                    LOSING + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped";
+            if (report.lossEnded()) {
+                sentence = LOST + "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped";
+            }
+            return new Loss(sentence, "Raise queue.dead_letter_bytes", null);
         }
         return bridge.sourceReport().warnings().stream()
                 .filter(Warning::lost)
@@ -50,7 +48,7 @@ final class LossRules {
     }
 
     private static Loss atSource(Warning warning) {
-        String start = ClientProblems.isRefusal(warning) ? LOSING : "Possible message loss at the source: ";
+        String start = warning.reportsRefusal() ? LOSING : "Possible message loss at the source: ";
         return new Loss(start + warning.message(), warning.advice(), warning);
     }
 

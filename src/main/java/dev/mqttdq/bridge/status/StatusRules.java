@@ -9,14 +9,14 @@ import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.ingress.direct.ClientProblems;
-import dev.mqttdq.mqtt.client.LinkWarning;
+import dev.mqttdq.status.ConnectAdvice;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +33,33 @@ public final class StatusRules {
     public static final Duration STALL_LIMIT = Duration.ofSeconds(30);
 
     private static final Duration NOTICEABLE_DELAY = Duration.ofSeconds(3);
+
+    /** A finding, and the condition under which it applies. */
+    private record Rule(Finding finding, Predicate<BridgeSnapshot> applies) {}
+
+    /** The findings of a bridge whose connectors are all connected. The first that applies decides. */
+    private static final List<Rule> WHILE_CONNECTED = List.of(
+            new Rule(Finding.LOCAL_DISCONNECTED, bridge -> bridge.local() == Local.DISCONNECTED),
+            new Rule(Finding.STARTING, bridge -> bridge.local() == Local.OPENING),
+            new Rule(
+                    Finding.MOVE_PENDING, bridge -> bridge.local() == Local.SUBSCRIBING && pendingMove(bridge) != null),
+            new Rule(Finding.SUBSCRIBING, bridge -> bridge.local() == Local.SUBSCRIBING),
+            new Rule(Finding.LOOPING, bridge -> bridge.local() == Local.LOOPING),
+            new Rule(Finding.PAUSED, BridgeSnapshot::paused),
+            new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
+            new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
+            new Rule(Finding.STALLED, BridgeSnapshot::stalled),
+            new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
+            new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
+            new Rule(Finding.SOURCE_WARNING, bridge -> sourceWarning(bridge) != null),
+            new Rule(Finding.DEAD_LETTERING, StatusRules::isDeadLettering),
+            new Rule(Finding.PUBLISHERS_WAIT, bridge -> waitingPublishers(bridge) != null),
+            new Rule(Finding.UNSTABLE, StatusRules::isRemoteUnstable),
+            new Rule(Finding.REFUSING, bridge -> remoteProblem(bridge) != null),
+            new Rule(Finding.CLIENT_REFUSED, bridge -> clientRefusal(bridge) != null),
+            new Rule(Finding.MOVE_PENDING, bridge -> pendingMove(bridge) != null),
+            new Rule(Finding.LOSING, bridge -> LossRules.of(bridge) != null),
+            new Rule(Finding.CLUSTER_PARTIAL, BridgeSnapshot::incomplete));
 
     private StatusRules() {}
 
@@ -72,14 +99,15 @@ public final class StatusRules {
 
     /** Fills in the placeholder for the source broker. */
     private static @Nullable String withSource(@Nullable String source, @Nullable String template) {
-        if (template != null && BrokerSettings.LISTENER.equals(source)) {
+        if (template == null) {
+            return null;
+        }
+        if (BrokerSettings.LISTENER.equals(source)) {
             return template.replaceAll("the \\{source} (buffers|keeps the) messages", "publishers wait")
                     .replace("{source}", "listener");
         }
         boolean local = source == null || source.equals(BrokerSettings.LOCAL);
-        return template == null
-                ? null
-                : template.replace("{source}", local ? "local broker" : "source '" + source + "'");
+        return template.replace("{source}", local ? "local broker" : "source '" + source + "'");
     }
 
     /** The recommended actions, in the order of the reason; null if none is needed. */
@@ -97,7 +125,7 @@ public final class StatusRules {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
-        Warning warning = finding.isDisconnect() ? warning(bridge, LinkWarning.BANNED) : null;
+        Warning warning = finding.isDisconnect() ? warning(bridge, WarningKind.BANNED) : null;
         warning = warning == null ? warningBehind(finding, bridge) : warning;
         if (warning != null) {
             return warning.advice();
@@ -107,10 +135,10 @@ public final class StatusRules {
             String section =
                     BrokerSettings.LOCAL.equals(bridge.remote()) ? BrokerSettings.LOCAL : "remotes." + bridge.remote();
             if (error.cause() == Cause.CREDENTIALS_REFUSED) {
-                return Warning.credentialsAdvice(section);
+                return ConnectAdvice.credentials(section);
             }
             if (error.cause() == Cause.CERTIFICATE_UNTRUSTED) {
-                return Warning.certificateAdvice(section);
+                return ConnectAdvice.certificate(section);
             }
         }
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
@@ -123,7 +151,7 @@ public final class StatusRules {
         if (finding == Finding.STALLED && error != null && error.cause() == Cause.REJECTED) {
             return "Check the remote's ACL rules and quota for the rejected topic";
         }
-        Warning disconnects = warning(bridge, LinkWarning.FREQUENT_DISCONNECTS);
+        Warning disconnects = warning(bridge, WarningKind.FREQUENT_DISCONNECTS);
         if (disconnects != null && finding.isDisconnect()) {
             return disconnects.advice();
         }
@@ -139,18 +167,21 @@ public final class StatusRules {
                     + " (in EMQX mqtt.max_inflight; for over 100 QoS 2 messages also mqtt.max_awaiting_rel, with"
                     + " profile_limits.max_inflight_qos2 here), raise pool_size and buffer_pool_size, or set batch.topic";
         }
-        return finding == Finding.OK && bridge.outlook().fullAt() != null
-                ? "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes"
-                : withSource(
-                        bridge.source(),
-                        losing || finding.advice == null ? finding.advice : finding.advice + finding.reassurance());
+        if (finding == Finding.OK && bridge.outlook().fullAt() != null) {
+            return "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes";
+        }
+        if (losing || finding.advice == null) {
+            return withSource(bridge.source(), finding.advice);
+        }
+        return withSource(bridge.source(), finding.advice + finding.reassurance());
     }
 
     /** Whether the status is not ok only because the bridge is starting. */
     static boolean isStarting(BridgeSnapshot bridge) {
         Finding finding = finding(bridge);
-        return (finding == Finding.STARTING || finding == Finding.CONNECTING || finding == Finding.SUBSCRIBING)
-                && LossRules.of(bridge) == null;
+        boolean starting =
+                finding == Finding.STARTING || finding == Finding.CONNECTING || finding == Finding.SUBSCRIBING;
+        return starting && LossRules.of(bridge) == null;
     }
 
     /**
@@ -178,7 +209,7 @@ public final class StatusRules {
                     .allMatch(buffer -> PartitionSettings.FULL.equals(buffer.problem()));
             return onlyFull ? Finding.QUEUE_FULL : Finding.STORE_BROKEN;
         }
-        if (warning(bridge, BridgeWarnings.TASK_FAILED) != null) {
+        if (warning(bridge, WarningKind.TASK_FAILED) != null) {
             return Finding.TASK_FAILED;
         }
         if (bridge.local() == Local.OPENING
@@ -192,9 +223,8 @@ public final class StatusRules {
         if (bridge.local() == Local.REFUSED) {
             return Finding.SUBSCRIPTION_REFUSED;
         }
-        return bridge.connectors().stream().allMatch(ConnectorSnapshot::connected)
-                ? whileConnected(bridge)
-                : notAllConnected(bridge);
+        boolean connected = bridge.connectors().stream().allMatch(ConnectorSnapshot::connected);
+        return connected ? whileConnected(bridge) : notAllConnected(bridge);
     }
 
     private static Finding notAllConnected(BridgeSnapshot bridge) {
@@ -209,76 +239,41 @@ public final class StatusRules {
         if (bridge.local() == Local.DRAINING) {
             return Finding.DRAINING_DISCONNECTED;
         }
-        return bridge.connectors().stream().allMatch(ConnectorSnapshot::untried)
-                ? Finding.CONNECTING
-                : Finding.NONE_CONNECTED;
+        boolean untried = bridge.connectors().stream().allMatch(ConnectorSnapshot::untried);
+        return untried ? Finding.CONNECTING : Finding.NONE_CONNECTED;
     }
 
     private static Finding whileConnected(BridgeSnapshot bridge) {
-        if (bridge.local() == Local.DISCONNECTED) {
-            return Finding.LOCAL_DISCONNECTED;
+        for (Rule rule : WHILE_CONNECTED) {
+            if (rule.applies.test(bridge)) {
+                return rule.finding;
+            }
         }
-        if (bridge.local() == Local.OPENING) {
-            return Finding.STARTING;
-        }
-        if (bridge.local() == Local.SUBSCRIBING) {
-            return pendingMove(bridge) == null ? Finding.SUBSCRIBING : Finding.MOVE_PENDING;
-        }
-        if (bridge.local() == Local.LOOPING) {
-            return Finding.LOOPING;
-        }
-        if (bridge.paused()) {
-            return Finding.PAUSED;
-        }
-        if (warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS) != null) {
-            return Finding.MULTIPLE_RECEIVERS;
-        }
-        if (bridge.connectors().stream().anyMatch(connector -> connector.cause() == Cause.NO_RECEIPTS)) {
-            return Finding.NO_RECEIPTS;
-        }
-        if (bridge.stalled()) {
-            return Finding.STALLED;
-        }
-        if (bridge.local() == Local.DRAINING) {
-            return Finding.DRAINING;
-        }
-        if (storeProblem(bridge) != null) {
-            return Finding.STORE_DAMAGED;
-        }
-        if (sourceWarning(bridge) != null) {
-            return Finding.SOURCE_WARNING;
-        }
-        Losing losing = bridge.losses().losing();
-        if (losing != null
-                && Losses.makesDeadLetters(losing.reason())
-                && bridge.losses().deadLetters() > 0
-                && bridge.losses().lastDeadLetter() != null) {
-            return Finding.DEAD_LETTERING;
-        }
-        if (waitingPublishers(bridge) != null) {
-            return Finding.PUBLISHERS_WAIT;
-        }
+        return Finding.OK;
+    }
+
+    private static boolean lacksReceipts(BridgeSnapshot bridge) {
+        return bridge.connectors().stream().anyMatch(connector -> connector.cause() == Cause.NO_RECEIPTS);
+    }
+
+    private static boolean isDeadLettering(BridgeSnapshot bridge) {
+        LossReport losses = bridge.losses();
+        Losing losing = losses.losing();
+        boolean keepsDeadLetters = losses.deadLetters() > 0 && losses.lastDeadLetter() != null;
+        return losing != null && Losses.makesDeadLetters(losing.reason()) && keepsDeadLetters;
+    }
+
+    private static boolean isRemoteUnstable(BridgeSnapshot bridge) {
         DeliveryProblem problem = remoteProblem(bridge);
-        if (problem != null) {
-            return problem.cause().isUnstableConnection() ? Finding.UNSTABLE : Finding.REFUSING;
-        }
-        if (clientRefusal(bridge) != null) {
-            return Finding.CLIENT_REFUSED;
-        }
-        if (pendingMove(bridge) != null) {
-            return Finding.MOVE_PENDING;
-        }
-        if (LossRules.of(bridge) != null) {
-            return Finding.LOSING;
-        }
-        return bridge.incomplete() ? Finding.CLUSTER_PARTIAL : Finding.OK;
+        return problem != null && problem.cause().isUnstableConnection();
     }
 
     private static boolean workersMissing(BridgeSnapshot bridge) {
-        return bridge.buffers().isEmpty()
-                || bridge.connectors().isEmpty()
-                || bridge.buffers().stream().anyMatch(buffer -> buffer.status() == BufferSnapshot.Status.MISSING)
+        boolean bufferMissing = bridge.buffers().isEmpty()
+                || bridge.buffers().stream().anyMatch(buffer -> buffer.status() == BufferSnapshot.Status.MISSING);
+        boolean connectorMissing = bridge.connectors().isEmpty()
                 || bridge.connectors().stream().anyMatch(connector -> connector.status() == Status.MISSING);
+        return bufferMissing || connectorMissing;
     }
 
     private static @Nullable DeliveryProblem error(Finding finding, BridgeSnapshot bridge) {
@@ -301,38 +296,37 @@ public final class StatusRules {
     static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
         String text = bridge.problem();
         boolean conflict = (bridge.local() == Local.DISCONNECTED || bridge.local() == Local.DRAINING)
-                && bridge.sourceReport().warnings().stream().anyMatch(Warning::reportsClientIdConflict);
+                && warning(bridge, WarningKind.CLIENT_ID_CONFLICT) != null;
         return text != null && conflict ? new DeliveryProblem(Cause.CLIENT_ID_CONFLICT, text) : other(text);
     }
 
+    /** The first warning that degrades the status and has no finding of its own. */
     private static @Nullable Warning sourceWarning(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
-                .filter(warning -> warning.degraded()
-                        && !ClientProblems.isRefusal(warning)
-                        && !warning.equals(pendingMove(bridge))
-                        && !warning.equals(waitingPublishers(bridge)))
+                .filter(warning -> warning.degraded() && !warning.reportsRefusal())
+                .filter(warning -> !warning.equals(pendingMove(bridge)) && !warning.equals(waitingPublishers(bridge)))
                 .findFirst()
                 .orElse(null);
     }
 
     private static @Nullable Warning pendingMove(BridgeSnapshot bridge) {
-        return warning(bridge, WarningKind.MOVE_PENDING.label());
+        return warning(bridge, WarningKind.MOVE_PENDING);
     }
 
     private static @Nullable Warning waitingPublishers(BridgeSnapshot bridge) {
-        return warning(bridge, WarningKind.PUBLISHERS_BLOCKED.label());
+        return warning(bridge, WarningKind.PUBLISHERS_BLOCKED);
     }
 
     private static @Nullable Warning clientRefusal(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
-                .filter(ClientProblems::isRefusal)
+                .filter(Warning::reportsRefusal)
                 .findFirst()
                 .orElse(null);
     }
 
-    private static @Nullable Warning warning(BridgeSnapshot bridge, String... kinds) {
+    private static @Nullable Warning warning(BridgeSnapshot bridge, WarningKind... kinds) {
         return bridge.sourceReport().warnings().stream()
-                .filter(warning -> List.of(kinds).contains(warning.kind()))
+                .filter(warning -> Stream.of(kinds).anyMatch(warning::is))
                 .findFirst()
                 .orElse(null);
     }
@@ -340,15 +334,15 @@ public final class StatusRules {
     /** Null if the finding does not come from a warning. */
     private static @Nullable Warning warningBehind(Finding finding, BridgeSnapshot bridge) {
         return switch (finding) {
-            case TASK_FAILED -> warning(bridge, BridgeWarnings.TASK_FAILED);
-            case MULTIPLE_RECEIVERS -> warning(bridge, BridgeWarnings.MULTIPLE_RECEIVERS);
+            case TASK_FAILED -> warning(bridge, WarningKind.TASK_FAILED);
+            case MULTIPLE_RECEIVERS -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS);
             case LOCAL_DISCONNECTED ->
                 warning(
                         bridge,
-                        WarningKind.CREDENTIALS_REFUSED.label(),
-                        WarningKind.CERTIFICATE_UNTRUSTED.label(),
-                        WarningKind.SESSION_RESUMING.label());
-            case SUBSCRIBING -> warning(bridge, WarningKind.SESSION_RESUMING.label());
+                        WarningKind.CREDENTIALS_REFUSED,
+                        WarningKind.CERTIFICATE_UNTRUSTED,
+                        WarningKind.SESSION_RESUMING);
+            case SUBSCRIBING -> warning(bridge, WarningKind.SESSION_RESUMING);
             case SOURCE_WARNING -> sourceWarning(bridge);
             case PUBLISHERS_WAIT -> waitingPublishers(bridge);
             case MOVE_PENDING -> pendingMove(bridge);

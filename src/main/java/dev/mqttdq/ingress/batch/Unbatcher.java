@@ -343,9 +343,9 @@ public final class Unbatcher {
                 target.monitor().batchLost(topic);
             } else if (gap && positions.isListenOnly()) {
                 gaps.warn(suppressed -> target.monitor()
-                        .warn(
+                        .registry()
+                        .raise(
                                 WarningKind.BATCH_LOST,
-                                true,
                                 "a batch for " + Printable.of(topic) + " is missing, and this receiver only listens",
                                 "Enable persistence at the broker, and raise its queue limit per client"));
             }

@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress.direct;
 
 import dev.mqttdq.status.Warning;
-import java.time.Duration;
+import dev.mqttdq.status.WarningKind;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,15 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The recent problems of the listener's authenticated clients, for the status. Thread-safe. */
 public final class ClientProblems {
-
-    public static final String PUBLISH_REFUSED = "publish_refused";
-    public static final String PUBLISH_WAITING = "publish_waiting";
-    public static final String BROKER_UNREACHABLE = "publish_waiting_for_broker";
-    public static final String SUBSCRIPTION_REFUSED = "subscription_refused";
-    public static final String SUBSCRIPTION_SILENT = "subscription_silent";
-    public static final String SUBSCRIPTION_MISSING = "subscription_missing";
-
-    private static final long VISIBLE_NANOS = Duration.ofMinutes(5).toNanos();
 
     /** The limit applies to each group, so that a common problem cannot hide another. */
     private static final int MAX_CLIENTS = 5;
@@ -35,10 +26,6 @@ public final class ClientProblems {
     private final Map<Group, Map<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
             .thenComparing(Group::degraded)
             .thenComparing(Group::lost, Comparator.reverseOrder()));
-
-    public static boolean isRefusal(Warning warning) {
-        return warning.kind().equals(PUBLISH_REFUSED) || warning.kind().equals(SUBSCRIPTION_REFUSED);
-    }
 
     public void add(String client, Warning warning, long nowNanos) {
         add(client, warning, List.of(), nowNanos);
@@ -56,9 +43,9 @@ public final class ClientProblems {
         }
     }
 
-    public synchronized void remove(String client, String kind) {
+    public synchronized void remove(String client, WarningKind kind) {
         groups.forEach((group, byClient) -> {
-            if (group.kind.equals(kind)) {
+            if (group.kind.equals(kind.label())) {
                 byClient.keySet().removeIf(subject -> subject.client.equals(client));
             }
         });
@@ -87,14 +74,14 @@ public final class ClientProblems {
         List<Problem> refusals =
                 visible(nowNanos).filter(problem -> problem.warning.degraded()).toList();
         // Each client has at most one problem of a kind without flows.
-        return refusals.stream().anyMatch(problem -> problem.warning.kind().equals(PUBLISH_REFUSED))
+        return refusals.stream().anyMatch(problem -> problem.warning.is(WarningKind.PUBLISH_REFUSED))
                 || refusals.stream().filter(problem -> problem.flows.isEmpty()).count() > 1;
     }
 
     private Stream<Problem> visible(long nowNanos) {
         return groups.values().stream()
                 .flatMap(group -> group.values().stream()
-                        .filter(problem -> nowNanos - problem.atNanos < VISIBLE_NANOS)
+                        .filter(problem -> nowNanos - problem.atNanos < WarningKind.EVENT_VISIBLE.toNanos())
                         .sorted(Comparator.comparingLong(problem -> nowNanos - problem.atNanos)));
     }
 }

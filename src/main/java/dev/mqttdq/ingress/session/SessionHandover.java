@@ -322,9 +322,9 @@ public final class SessionHandover {
                     + "' log in with the current password";
         }
         context.monitor()
-                .warn(
+                .registry()
+                .raise(
                         WarningKind.HANDOVER_INCOMPLETE,
-                        true,
                         "the previous session '%s' could not be drained (%s) and may still hold messages"
                                 .formatted(Printable.of(old.wireClientId()), state.whyNotLeft()),
                         advice + ", then restart the service");

@@ -8,6 +8,7 @@ import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -116,7 +117,7 @@ public final class ClientReports {
             problems.add(
                     client,
                     new Warning(
-                            ClientProblems.PUBLISH_REFUSED,
+                            WarningKind.PUBLISH_REFUSED.label(),
                             "the listener " + event,
                             refusal.advice(),
                             degraded,
@@ -156,7 +157,7 @@ public final class ClientReports {
     public void refusedSubscription(String client, String topic, List<String> queues, String reason, String advice) {
         String event =
                 "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
-        Warning warning = new Warning(ClientProblems.SUBSCRIPTION_REFUSED, event + ": " + reason, advice, true);
+        Warning warning = WarningKind.SUBSCRIPTION_REFUSED.with(event + ": " + reason, advice);
         List<String> flows = queues.stream().map(ListenerSources::nameOfQueue).toList();
         problems.add(client, warning, flows, nanoTime.getAsLong());
     }
@@ -165,7 +166,7 @@ public final class ClientReports {
     public void silentSubscription(String client, String topic, String cause, String advice) {
         String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
                 + " receives nothing: " + cause;
-        warnAndShow(client, ClientProblems.SUBSCRIPTION_SILENT, event, advice);
+        warnAndShow(client, WarningKind.SUBSCRIPTION_SILENT, event, advice);
     }
 
     public void missingSubscription(String client, String queue, String group) {
@@ -174,7 +175,7 @@ public final class ClientReports {
                 + Printable.of(group) + " in queue " + Printable.of(queue);
         warnAndShow(
                 client,
-                ClientProblems.SUBSCRIPTION_MISSING,
+                WarningKind.SUBSCRIPTION_MISSING,
                 event,
                 "Restart that client, and make it subscribe at each connect");
     }
@@ -183,11 +184,11 @@ public final class ClientReports {
     public void unservedSubscription(String client, String topic, String cause, String advice) {
         String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
                 + " no longer has a queue: " + cause;
-        warnAndShow(client, ClientProblems.SUBSCRIPTION_MISSING, event, advice);
+        warnAndShow(client, WarningKind.SUBSCRIPTION_MISSING, event, advice);
     }
 
     public void subscribed(String client) {
-        problems.remove(client, ClientProblems.SUBSCRIPTION_MISSING);
+        problems.remove(client, WarningKind.SUBSCRIPTION_MISSING);
     }
 
     public void acknowledgementTimedOut(String client, String queue) {
@@ -202,7 +203,7 @@ public final class ClientReports {
         PublishRefusal outage = PublishRefusal.BROKER_UNREACHABLE;
         String event =
                 "a message for " + Printable.of(topic) + " from " + Printable.of(client) + " waits: " + outage.reason();
-        warnAndShow(client, ClientProblems.BROKER_UNREACHABLE, event, outage.advice());
+        warnAndShow(client, WarningKind.PUBLISH_WAITING_FOR_BROKER, event, outage.advice());
     }
 
     public void stalled(String client, String topic, List<Destination> route, Duration waited) {
@@ -217,12 +218,12 @@ public final class ClientReports {
                 waited.toSeconds(),
                 destinations);
         String advice = "Check the status of that destination; if it is ok, raise the heap size for large uploads";
-        warnAndShow(client, ClientProblems.PUBLISH_WAITING, event, advice);
+        warnAndShow(client, WarningKind.PUBLISH_WAITING, event, advice);
     }
 
-    private void warnAndShow(String client, String kind, String event, String advice) {
-        warn(kind, event + ". " + advice);
-        problems.add(client, new Warning(kind, event, advice, false), nanoTime.getAsLong());
+    private void warnAndShow(String client, WarningKind kind, String event, String advice) {
+        warn(kind.label(), event + ". " + advice);
+        problems.add(client, kind.with(event, advice), nanoTime.getAsLong());
     }
 
     public void keepAliveExpired(String client) {

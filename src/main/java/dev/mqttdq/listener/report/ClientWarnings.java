@@ -1,9 +1,9 @@
 package dev.mqttdq.listener.report;
 
 import dev.mqttdq.config.RuntimeWarnings;
-import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.status.WarningKind;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.springframework.stereotype.Component;
@@ -32,7 +32,7 @@ final class ClientWarnings implements RuntimeWarnings {
         long now = nanoTime.getAsLong();
         return sources.bridgesMayMissMessages(now)
                 || sources.problems().recent(now).stream()
-                        .anyMatch(problem -> problem.kind().equals(ClientProblems.SUBSCRIPTION_MISSING)
-                                || problem.kind().equals(ClientProblems.BROKER_UNREACHABLE));
+                        .anyMatch(problem -> problem.is(WarningKind.SUBSCRIPTION_MISSING)
+                                || problem.is(WarningKind.PUBLISH_WAITING_FOR_BROKER));
     }
 }

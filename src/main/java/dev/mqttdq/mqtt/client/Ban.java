@@ -3,6 +3,8 @@ package dev.mqttdq.mqtt.client;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -74,15 +76,16 @@ final class Ban {
     }
 
     /** Null unless there was a ban within a day. */
-    synchronized @Nullable LinkWarning warning(BrokerSettings broker, long now) {
+    synchronized @Nullable Warning warning(BrokerSettings broker, long now) {
         if (!isRecent(now)) {
             return null;
         }
-        String event = certain
-                ? " has banned a client ID of this service"
-                : " has refused a working login after frequent connects, which may be a ban";
-        return new LinkWarning(
-                isActive(now) ? LinkWarning.BANNED : "connects_limited",
+        String event = " has refused a working login after frequent connects, which may be a ban";
+        if (certain) {
+            event = " has banned a client ID of this service";
+        }
+        WarningKind kind = isActive(now) ? WarningKind.BANNED : WarningKind.CONNECTS_LIMITED;
+        return kind.with(
                 String.format(
                         Locale.ROOT,
                         "%s%s; each client ID connects at most %d times a minute",

@@ -8,6 +8,9 @@ import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
+import dev.mqttdq.status.WarningRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -32,12 +34,9 @@ final class BrokerWatch implements ConnectionObserver {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerWatch.class);
 
-    /** A conclusion that each new connection draws again is logged once in this time. */
-    private static final long LOG_INTERVAL = Duration.ofHours(1).toNanos();
-
     private static final int MAX_CLOSES = 2_048;
 
-    private record Diagnosis(LinkWarning warning, long untilNanos) {}
+    private record Diagnosis(Warning warning, long untilNanos) {}
 
     /** One connection or attempt. The {@link LoginLimit} reads the volatile fields under its own lock. */
     static final class Watched {
@@ -57,7 +56,6 @@ final class BrokerWatch implements ConnectionObserver {
         }
     }
 
-    private final String key;
     private final String displayName;
     private final LongSupplier nanoTime;
     private final LoginLimit loginLimit;
@@ -74,14 +72,13 @@ final class BrokerWatch implements ConnectionObserver {
     /** The diagnoses by client ID. */
     private final Map<String, Diagnosis> diagnoses = new HashMap<>();
 
-    /** The latest one of each kind that concerns all users of the broker. */
-    private final Map<String, Diagnosis> shown = new TreeMap<>();
+    /** Holds the diagnoses that concern all users of the broker. {@link #warnings} derives the other warnings. */
+    private final WarningRegistry registry;
 
     private final Map<MqttConnection, Watched> connections = Collections.synchronizedMap(new LinkedHashMap<>());
-    private final Map<String, Long> loggedAt = new HashMap<>();
 
     /** These are kept apart from the other connections, because every bridge of the broker calls {@link #warnings}. */
-    private final Map<MqttConnection, LinkWarning> substituteIds = new LinkedHashMap<>();
+    private final Map<MqttConnection, Warning> substituteIds = new LinkedHashMap<>();
 
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
     private int unconfirmed;
@@ -96,10 +93,10 @@ final class BrokerWatch implements ConnectionObserver {
             RandomGenerator random,
             Consumer<BrokerSettings> onOutage) {
         this.onOutage = onOutage;
-        key = broker.key();
         inflightLimit = InflightLimit.none(broker);
         displayName = broker.displayName();
         nanoTime = ioThread::nanoTime;
+        registry = new WarningRegistry(broker.key(), log, nanoTime);
         loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
     }
 
@@ -147,7 +144,7 @@ final class BrokerWatch implements ConnectionObserver {
 
     private synchronized void banned(BrokerSettings broker) {
         banning = broker;
-        log(Objects.requireNonNull(ban.warning(broker, nanoTime.getAsLong())));
+        registry.log(Objects.requireNonNull(ban.warning(broker, nanoTime.getAsLong())));
     }
 
     private String connectionName(ConnectionSettings settings) {
@@ -206,7 +203,9 @@ final class BrokerWatch implements ConnectionObserver {
         throttle.opened(watched.settings.server());
         watched.budget.accepted(connection, clientId);
         if (!clientId.equals(watched.settings.clientId())) {
-            substituteIds.put(connection, log(substituteIdWarning(watched.settings.clientId(), clientId)));
+            Warning substituted = substituteIdWarning(watched.settings.clientId(), clientId);
+            registry.log(substituted);
+            substituteIds.put(connection, substituted);
         }
     }
 
@@ -224,7 +223,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (!ignores) {
             ignoringPings.remove(connection);
         } else if (connections.containsKey(connection) && ignoringPings.add(connection)) {
-            log(pingWarning());
+            registry.log(pingWarning());
         }
     }
 
@@ -255,7 +254,7 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized void inflightExceeded(MqttConnection connection, int messages, int qos2) {
         inflightLimit = inflightLimit.below(messages, qos2);
-        inflightLimit.warning().ifPresent(this::log);
+        inflightLimit.warning().ifPresent(registry::log);
     }
 
     @Override
@@ -272,22 +271,22 @@ final class BrokerWatch implements ConnectionObserver {
         }
         closes.add(new CloseDiagnosis.Close(now, facts, loginLimit.lost(watched, facts)));
         diagnoses.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
-        LinkWarning warning = CloseDiagnosis.of(
+        Warning warning = CloseDiagnosis.of(
                 watched.settings.broker(), closes, loginLimit.isImposed() && !loginLimit.isChecking());
         if (warning == null) {
             diagnoses.remove(facts.clientId());
             return;
         }
-        Diagnosis diagnosis = new Diagnosis(
-                warning, now + CloseDiagnosis.PERIOD.plus(facts.idle()).toNanos());
-        diagnoses.put(facts.clientId(), diagnosis);
-        if (!warning.kind().equals(CloseDiagnosis.CONFLICT)) {
-            shown.put(log(warning).kind(), diagnosis);
+        Duration visible = CloseDiagnosis.PERIOD.plus(facts.idle());
+        diagnoses.put(facts.clientId(), new Diagnosis(warning, now + visible.toNanos()));
+        // A conflict concerns one client ID, so its connection reports it.
+        if (!warning.is(WarningKind.CLIENT_ID_CONFLICT)) {
+            registry.raise(warning, visible);
         }
     }
 
     /** Returns the diagnosis of this client's last disconnect; null if there is none. */
-    synchronized @Nullable LinkWarning diagnosis(String clientId) {
+    synchronized @Nullable Warning diagnosis(String clientId) {
         Diagnosis diagnosis = diagnoses.get(clientId);
         return diagnosis == null ? null : diagnosis.warning;
     }
@@ -307,15 +306,13 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     /** Most severe first. */
-    synchronized List<LinkWarning> warnings() {
+    synchronized List<Warning> warnings() {
         long now = nanoTime.getAsLong();
-        List<LinkWarning> warnings = new ArrayList<>();
-        shown.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
-        shown.values().forEach(diagnosis -> warnings.add(diagnosis.warning));
-        if (loginLimit.isImposed() && warnings.stream().noneMatch(LinkWarning::losesIncoming)) {
+        List<Warning> warnings = new ArrayList<>(registry.active());
+        if (loginLimit.isImposed() && !registry.isActive(WarningKind.CONNECTIONS_DISPLACED)) {
             warnings.add(0, loginLimit.warning());
         }
-        LinkWarning banned = banning == null ? null : ban.warning(banning, now);
+        Warning banned = banning == null ? null : ban.warning(banning, now);
         if (banned != null) {
             warnings.add(banned);
         }
@@ -327,31 +324,20 @@ final class BrokerWatch implements ConnectionObserver {
         return warnings;
     }
 
-    private LinkWarning pingWarning() {
-        return new LinkWarning(
-                "pings_ignored",
-                displayName + " does not respond to PINGREQ, so "
-                        + (unconfirmed >= UNCONFIRMED_FOR_QOS_1
-                                ? "QoS 0 messages are published with QoS 1 to confirm them, and idle connections time out"
-                                : "UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive"),
+    private Warning pingWarning() {
+        String effect = "UNSUBSCRIBE confirms QoS 0 messages and keeps the connection alive";
+        if (unconfirmed >= UNCONFIRMED_FOR_QOS_1) {
+            effect = "QoS 0 messages are published with QoS 1 to confirm them, and idle connections time out";
+        }
+        return WarningKind.PINGS_IGNORED.with(
+                displayName + " does not respond to PINGREQ, so " + effect,
                 "Check the broker, and any gateway in front of it");
     }
 
-    private LinkWarning substituteIdWarning(String refused, String used) {
-        return new LinkWarning(
-                "client_id_substituted",
+    private Warning substituteIdWarning(String refused, String used) {
+        return WarningKind.CLIENT_ID_SUBSTITUTED.with(
                 "%s refuses the client ID '%s', so '%s' is used"
                         .formatted(displayName, Printable.of(refused), Printable.of(used)),
                 "No action is needed if the broker forbids dots, as NATS does; otherwise allow the first ID");
-    }
-
-    private LinkWarning log(LinkWarning warning) {
-        long now = nanoTime.getAsLong();
-        Long last = loggedAt.get(warning.kind());
-        if (last == null || now - last >= LOG_INTERVAL) {
-            loggedAt.put(warning.kind(), now);
-            log.warn("{}: {}. {}", key, warning.message(), warning.advice());
-        }
-        return warning;
     }
 }

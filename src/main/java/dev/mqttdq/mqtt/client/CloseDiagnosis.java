@@ -4,6 +4,8 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * result is at best a guess, so no delivery decision may depend on it.
  */
 final class CloseDiagnosis {
-    static final String CONFLICT = "client_id_conflict";
     static final Duration PERIOD = Duration.ofMinutes(5);
 
     private static final int CLOSES_FOR_PATTERN = 3;
@@ -41,15 +42,15 @@ final class CloseDiagnosis {
      * @param closes oldest first
      * @param limited whether the broker is proven to allow only one connection
      */
-    static @Nullable LinkWarning of(BrokerSettings broker, List<Close> closes, boolean limited) {
+    static @Nullable Warning of(BrokerSettings broker, List<Close> closes, boolean limited) {
         Close last = closes.get(closes.size() - 1);
         String clientId = last.facts.clientId();
         if (last.facts.code() == ReasonCodes.SESSION_TAKEN_OVER && !last.besideOwnConnect) {
-            String hint = WITH_SITE_ID.matcher(clientId).matches()
-                    ? "; a disk image may have been cloned with its site-id file, so give this site its own node name"
-                    : "";
-            return new LinkWarning(
-                    CONFLICT,
+            String hint = "";
+            if (WITH_SITE_ID.matcher(clientId).matches()) {
+                hint = "; a disk image may have been cloned with its site-id file, so give this site its own node name";
+            }
+            return WarningKind.CLIENT_ID_CONFLICT.with(
                     "session taken over: another client uses the same client ID '" + Printable.of(clientId) + "'"
                             + hint,
                     "Give each site its own clientid_prefix");
@@ -65,23 +66,21 @@ final class CloseDiagnosis {
                 .filter(close -> last.atNanos - close.atNanos <= PERIOD.toNanos())
                 .toList();
         if (limited && series.stream().allMatch(Close::besideOwnConnect)) {
-            return new LinkWarning(
-                    "connections_displaced",
+            return WarningKind.CONNECTIONS_DISPLACED.with(
                     broker.displayName()
                             + " allows one connection for these credentials, and several source sessions keep displacing each other",
-                    "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session",
-                    true);
+                    "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session");
         }
         if (series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())
                 && isIdleTimer(series)) {
             return idleTimeout(broker, seconds(last.facts.idle()));
         }
-        return recent.size() < CLOSES_FOR_REPORT
-                ? null
-                : new LinkWarning(
-                        LinkWarning.FREQUENT_DISCONNECTS,
-                        "the connection to " + broker.displayName() + " is unstable: it was " + observed(recent),
-                        "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
+        if (recent.size() < CLOSES_FOR_REPORT) {
+            return null;
+        }
+        return WarningKind.FREQUENT_DISCONNECTS.with(
+                "the connection to " + broker.displayName() + " is unstable: it was " + observed(recent),
+                "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
     }
 
     /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
@@ -110,9 +109,8 @@ final class CloseDiagnosis {
         return time.plusMillis(500).toSeconds();
     }
 
-    private static LinkWarning idleTimeout(BrokerSettings broker, long seconds) {
-        return new LinkWarning(
-                "idle_timeout",
+    private static Warning idleTimeout(BrokerSettings broker, long seconds) {
+        return WarningKind.IDLE_TIMEOUT.with(
                 String.format(
                         Locale.ROOT,
                         "connections to %s are closed after %d s without traffic, probably by the idle timeout of a proxy, a firewall or the broker",

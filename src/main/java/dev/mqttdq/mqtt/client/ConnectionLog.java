@@ -5,6 +5,8 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -138,7 +140,7 @@ public final class ConnectionLog {
             // The search below would visit thousands of relays for each new one.
             return;
         }
-        LinkWarning downgrade = downgrade();
+        Warning downgrade = downgrade();
         if (downgrade != null && !downgradeLogged) {
             log.warn("{}: {}. {}", name, downgrade.message(), downgrade.advice());
         } else if (downgrade == null && downgradeLogged) {
@@ -156,13 +158,12 @@ public final class ConnectionLog {
     }
 
     /** Null unless an open connection should have used MQTT 5 and does not. */
-    public synchronized @Nullable LinkWarning downgrade() {
+    public synchronized @Nullable Warning downgrade() {
         return open.values().stream()
                 .filter(Negotiated::downgraded)
                 .findFirst()
                 .map(
-                        connection -> new LinkWarning(
-                                "protocol_downgraded",
+                        connection -> WarningKind.PROTOCOL_DOWNGRADED.with(
                                 "the connection to " + connection.broker
                                         + " uses MQTT 3.1.1 instead of MQTT 5, so rejected messages are not reported and properties are lost",
                                 "MQTT 5 is retried periodically. To rule out a downgrade, set proto_ver = v5 without proto_fallback"))

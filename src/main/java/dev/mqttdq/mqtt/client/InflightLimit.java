@@ -2,6 +2,8 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.util.Optional;
 
 /**
@@ -26,25 +28,25 @@ record InflightLimit(BrokerSettings broker, int messages, int qos2) {
         if (sentMessages < 2) {
             return this;
         }
-        return sentQos2 * 2 > sentMessages
-                ? new InflightLimit(broker, messages, Math.min(qos2, sentQos2 / 2))
-                : new InflightLimit(broker, Math.min(messages, sentMessages / 2), qos2);
+        if (sentQos2 * 2 > sentMessages) {
+            return new InflightLimit(broker, messages, Math.min(qos2, sentQos2 / 2));
+        }
+        return new InflightLimit(broker, Math.min(messages, sentMessages / 2), qos2);
     }
 
     /** Empty unless a limit was lowered. */
-    Optional<LinkWarning> warning() {
+    Optional<Warning> warning() {
         if (messages == NONE && qos2 == NONE) {
             return Optional.empty();
         }
         boolean ofQos2 = qos2 < messages;
         String advice = "To avoid such closes and their duplicates, lower max_inflight in the bridges";
-        if (ofQos2) {
-            advice += broker.profile() == null
-                    ? ", or for EMQX set " + broker.key() + ".profile = emqx"
-                    : ", or set " + broker.key() + ".profile_limits.max_inflight_qos2 = " + qos2;
+        if (ofQos2 && broker.profile() == null) {
+            advice += ", or for EMQX set " + broker.key() + ".profile = emqx";
+        } else if (ofQos2) {
+            advice += ", or set " + broker.key() + ".profile_limits.max_inflight_qos2 = " + qos2;
         }
-        return Optional.of(new LinkWarning(
-                "inflight_limited",
+        return Optional.of(WarningKind.INFLIGHT_LIMITED.with(
                 broker.displayName() + " has closed a connection with 147 (receive maximum exceeded), so at most "
                         + (ofQos2 ? qos2 + " QoS 2" : messages) + " messages are in flight per connection",
                 advice));

@@ -14,6 +14,8 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -101,9 +103,8 @@ final class LoginLimit {
         return checking;
     }
 
-    LinkWarning warning() {
-        return new LinkWarning(
-                "single_connection",
+    Warning warning() {
+        return WarningKind.SINGLE_CONNECTION.with(
                 broker.displayName()
                         + " closes a connection when another one with the same credentials opens, so all bridges share one",
                 "No action is needed. To share one connection for good, set " + broker.key() + ".clientid");

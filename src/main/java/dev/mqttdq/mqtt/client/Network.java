@@ -22,6 +22,7 @@ import dev.mqttdq.mqtt.shared.SharedConnection;
 import dev.mqttdq.mqtt.shared.SharedPublisher;
 import dev.mqttdq.mqtt.shared.SharedSubscriber;
 import dev.mqttdq.mqtt.transport.TlsClients;
+import dev.mqttdq.status.Warning;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
@@ -323,7 +324,7 @@ public final class Network implements AutoCloseable {
     }
 
     /** The active conclusions about a broker, most severe first. */
-    public List<LinkWarning> warnings(BrokerSettings broker) {
+    public List<Warning> warnings(BrokerSettings broker) {
         BrokerWatch watch = watches.get(watchKey(broker));
         return watch == null ? List.of() : watch.warnings();
     }

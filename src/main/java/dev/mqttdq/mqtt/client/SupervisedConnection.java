@@ -19,6 +19,8 @@ import dev.mqttdq.mqtt.client.Network.IoThread;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -99,7 +101,7 @@ public final class SupervisedConnection {
 
     // These describe the last disconnect.
     private ClosePolicy.Action action = ClosePolicy.Action.RESEND;
-    private @Nullable LinkWarning diagnosis;
+    private @Nullable Warning diagnosis;
 
     /** Null unless the next attempt is delayed. */
     private volatile @Nullable Wait wait;
@@ -520,19 +522,19 @@ public final class SupervisedConnection {
      * ID.
      */
     public @Nullable String clientIdConflict() {
-        return diagnosis == null
-                        || !diagnosis.kind().equals(CloseDiagnosis.CONFLICT)
-                        || (state == State.CONNECTED && loop.nanoTime() - connectedSince >= conflictVisible.toNanos())
-                ? null
-                : diagnosis.message();
+        if (diagnosis == null || !diagnosis.is(WarningKind.CLIENT_ID_CONFLICT)) {
+            return null;
+        }
+        boolean ended = state == State.CONNECTED && loop.nanoTime() - connectedSince >= conflictVisible.toNanos();
+        return ended ? null : diagnosis.message();
     }
 
     /** Describes the last disconnect for the status, with what it has in common with the earlier ones. */
     public String describe(RemoteException reason) {
-        return reason.getMessage()
-                + (diagnosis == null || reason.disconnect() == null || clientIdConflict() != null
-                        ? ""
-                        : "; " + diagnosis.message());
+        if (diagnosis == null || reason.disconnect() == null || clientIdConflict() != null) {
+            return String.valueOf(reason.getMessage());
+        }
+        return reason.getMessage() + "; " + diagnosis.message();
     }
 
     /** Whether an attempt is waiting for its outcome. */

@@ -7,7 +7,7 @@ import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
-import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -328,7 +328,7 @@ class StatusRulesTest {
                 BridgeSnapshotBuilder.healthy("b").source("cloud").local(Local.DISCONNECTED, "closed");
         assertThat(bridge.build().advice()).startsWith("Check that the source 'cloud' is reachable");
 
-        bridge.warning(new Warning("client_id_conflict", "closed", "", true));
+        bridge.warning(WarningKind.CLIENT_ID_CONFLICT.with("closed", ""));
 
         assertThat(bridge.build().advice()).endsWith("give each site its own clientid_prefix");
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.mqtt.packet.Disconnect;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,7 @@ class CloseDiagnosisTest {
     private final BrokerSettings broker =
             BridgeSettingsBuilder.to(1).build(Path.of("")).remote();
 
-    private @Nullable LinkWarning diagnose(
+    private @Nullable Warning diagnose(
             String clientId, Disconnect.Closer closer, int code, int publishes, String lifetimes) {
         List<CloseDiagnosis.Close> closes = new ArrayList<>();
         for (String seconds : lifetimes.split(" ", -1)) {
@@ -52,7 +53,7 @@ class CloseDiagnosisTest {
     })
     void aConflictNeedsItsReasonCode(
             Disconnect.Closer closer, int code, int publishes, String lifetimes, @Nullable String kind) {
-        LinkWarning warning = diagnose("c", closer, code, publishes, lifetimes);
+        Warning warning = diagnose("c", closer, code, publishes, lifetimes);
 
         assertThat(warning == null ? null : warning.kind()).isEqualTo(kind);
     }

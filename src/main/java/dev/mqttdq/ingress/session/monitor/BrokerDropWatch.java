@@ -11,6 +11,7 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -230,11 +231,14 @@ public final class BrokerDropWatch {
             counterFilter = null;
         }
         if (isObservable()) {
-            monitor.clear(WarningKind.LOSS_UNOBSERVABLE);
+            monitor.registry().clear(WarningKind.LOSS_UNOBSERVABLE);
         } else if (readerFails || requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
-            monitor.lossUnobservable(
-                    "loss at " + source.displayName() + " cannot be observed, because no drop counter can be read",
-                    howToObserve());
+            monitor.registry()
+                    .raise(
+                            WarningKind.LOSS_UNOBSERVABLE,
+                            "loss at " + source.displayName()
+                                    + " cannot be observed, because no drop counter can be read",
+                            howToObserve());
         }
     }
 
@@ -306,7 +310,7 @@ public final class BrokerDropWatch {
             counterFilter = emqx ? EMQX_COUNTERS.value() : TOPIC;
             compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
             // The counter replaces this guess.
-            monitor.clear(WarningKind.BROKER_BACKLOG);
+            monitor.registry().clear(WarningKind.BROKER_BACKLOG);
         }
     }
 
@@ -330,8 +334,8 @@ public final class BrokerDropWatch {
 
     private boolean hadBacklog() {
         return hadBurst
-                || monitor.isActive(WarningKind.BROKER_BACKLOG)
-                || monitor.isActive(WarningKind.BROKER_QUEUE_FULL);
+                || monitor.registry().isActive(WarningKind.BROKER_BACKLOG)
+                || monitor.registry().isActive(WarningKind.BROKER_QUEUE_FULL);
     }
 
     private void report(long dropped, boolean degraded, String when) {
@@ -343,9 +347,7 @@ public final class BrokerDropWatch {
             String remedy = mosquitto
                     ? "Raise max_queued_messages"
                     : "Raise mqtt.max_mqueue_len and set force_shutdown.enable = false, or enable durable_sessions,";
-            monitor.warn(
-                    WarningKind.BROKER_DROPS,
-                    degraded && !monitor.readsBrokerQueues(subscription),
+            Warning drops = WarningKind.BROKER_DROPS.with(
                     String.format(
                             Locale.ROOT,
                             "%s dropped %d messages%s (counted over all its clients), probably at its limit %s",
@@ -355,6 +357,8 @@ public final class BrokerDropWatch {
                             mosquitto ? "max_queued_messages" : "mqtt.max_mqueue_len"),
                     "%s at the broker. If its log names only other clients, set %s.watch_drops = false"
                             .formatted(remedy, source.key()));
+            boolean mayBeOurs = degraded && !monitor.readsBrokerQueues(subscription);
+            monitor.registry().raise(mayBeOurs ? drops : drops.asNotice());
         }
     }
 }

@@ -8,8 +8,10 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.SharedSubscriptionProbe;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.ConnectAdvice;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
+import dev.mqttdq.status.WarningRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -26,71 +28,72 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
      * @param afterBan whether the broker seems to have banned it since its last connection
      */
     public void connected(Connack connack, boolean sessionExpected, boolean afterBan) {
-        monitor.clear(WarningKind.CREDENTIALS_REFUSED);
-        monitor.clear(WarningKind.CERTIFICATE_UNTRUSTED);
+        warnings().clear(WarningKind.CREDENTIALS_REFUSED);
+        warnings().clear(WarningKind.CERTIFICATE_UNTRUSTED);
         BrokerSettings source = subscription.source();
         boolean sessionLost = sessionExpected && !source.sessionExpiry().isZero() && !connack.sessionPresent();
         if (sessionLost && monitor.readsBrokerQueues(subscription)) {
             monitor.sessionOfQueuesLost();
-            monitor.warn(
-                    WarningKind.SESSION_LOST,
-                    false,
+            Warning lost = WarningKind.SESSION_LOST.with(
                     "%s no longer has the session '%s'; messages may be lost, unless the filters read durable queues"
                             .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
                     "No action is needed if EMQX has mq.enable = true, and the queue is not a last-value queue");
+            warnings().raise(lost.asNotice());
         } else if (sessionLost && afterBan) {
             monitor.countLostSession();
-            monitor.warn(
-                    WarningKind.SESSION_LOST,
-                    true,
-                    "%s no longer has the session '%s', probably because it banned the client, so its messages are lost"
-                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
-                    "Set " + source.key()
-                            + ".max_connects_per_minute below the broker's limit (EMQX: flapping_detect)");
+            warnings()
+                    .raise(
+                            WarningKind.SESSION_LOST,
+                            "%s no longer has the session '%s', probably because it banned the client, so its messages are lost"
+                                    .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
+                            "Set " + source.key()
+                                    + ".max_connects_per_minute below the broker's limit (EMQX: flapping_detect)");
         } else if (sessionLost) {
             monitor.countLostSession();
-            monitor.warn(
-                    WarningKind.SESSION_LOST,
-                    true,
-                    "%s no longer has the session '%s', so messages published while it was disconnected are lost"
-                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
-                    "Enable persistence at the broker (mosquitto: persistence and autosave_interval; EMQX: durable_sessions)."
-                            + " EMQX also destroys a session with a long backlog, unless force_shutdown.enable = false. Keep "
-                            + source.key() + ".session_expiry_s and the broker's own limit above the longest outage");
+            warnings()
+                    .raise(
+                            WarningKind.SESSION_LOST,
+                            "%s no longer has the session '%s', so messages published while it was disconnected are lost"
+                                    .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
+                            "Enable persistence at the broker (mosquitto: persistence and autosave_interval; EMQX: durable_sessions)."
+                                    + " EMQX also destroys a session with a long backlog, unless force_shutdown.enable = false. Keep "
+                                    + source.key()
+                                    + ".session_expiry_s and the broker's own limit above the longest outage");
         }
         if (monitor.recordLogin() && connack.sessionPresent()) {
-            monitor.warn(
-                    WarningKind.RESUMED_AFTER_REFUSAL,
-                    true,
-                    "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto does with an acl_file"
-                            .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
-                    "To change a password without loss, switch to a second account while both are valid");
+            warnings()
+                    .raise(
+                            WarningKind.RESUMED_AFTER_REFUSAL,
+                            "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto does with an acl_file"
+                                    .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
+                            "To change a password without loss, switch to a second account while both are valid");
         }
         Duration expiry = connack.features().sessionExpiry();
         if (expiry != null && expiry.compareTo(source.sessionExpiry()) < 0) {
-            monitor.warn(
-                    WarningKind.SESSION_EXPIRY_REDUCED,
-                    true,
-                    String.format(
-                            Locale.ROOT,
-                            "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages",
-                            source.displayName(),
-                            source.sessionExpiry().toSeconds(),
-                            expiry.toSeconds()),
-                    "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
-                            .formatted(source.key()));
+            warnings()
+                    .raise(
+                            WarningKind.SESSION_EXPIRY_REDUCED,
+                            String.format(
+                                    Locale.ROOT,
+                                    "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages",
+                                    source.displayName(),
+                                    source.sessionExpiry().toSeconds(),
+                                    expiry.toSeconds()),
+                            "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
+                                    .formatted(source.key()));
         } else {
-            monitor.clear(WarningKind.SESSION_EXPIRY_REDUCED);
+            warnings().clear(WarningKind.SESSION_EXPIRY_REDUCED);
         }
         if (connack.features().version() == ProtocolVersion.V5) {
-            monitor.clear(WarningKind.LEGACY_PROTOCOL);
+            warnings().clear(WarningKind.LEGACY_PROTOCOL);
         } else {
-            monitor.warn(
-                    WarningKind.LEGACY_PROTOCOL,
-                    false,
-                    "the connection to %s uses MQTT 3.1.1, which does not preserve the retain flag or message properties"
-                            .formatted(source.displayName()),
-                    "If you need them, use an MQTT 5 broker and %s.proto_ver = auto or v5".formatted(source.key()));
+            warnings()
+                    .raise(
+                            WarningKind.LEGACY_PROTOCOL,
+                            "the connection to %s uses MQTT 3.1.1, which does not preserve the retain flag or message properties"
+                                    .formatted(source.displayName()),
+                            "If you need them, use an MQTT 5 broker and %s.proto_ver = auto or v5"
+                                    .formatted(source.key()));
         }
     }
 
@@ -98,13 +101,11 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     public void subscribed(Qos granted) {
         BrokerSettings source = subscription.source();
         if (granted.compareTo(source.subscribeQos()) >= 0) {
-            monitor.clear(WarningKind.QOS_DOWNGRADED);
+            warnings().clear(WarningKind.QOS_DOWNGRADED);
             return;
         }
         boolean lossy = granted == Qos.AT_MOST_ONCE;
-        monitor.warn(
-                WarningKind.QOS_DOWNGRADED,
-                lossy,
+        Warning downgrade = WarningKind.QOS_DOWNGRADED.with(
                 String.format(
                         Locale.ROOT,
                         "%s granted QoS %d instead of QoS %d, so %s",
@@ -117,18 +118,19 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                         "Raise the broker's maximum QoS, or accept it with %s.subscribe_qos = %d",
                         source.key(),
                         granted.value()));
+        warnings().raise(lossy ? downgrade : downgrade.asNotice());
     }
 
     public void disconnected(RemoteException reason) {
-        monitor.clear(WarningKind.CREDENTIALS_REFUSED);
-        monitor.clear(WarningKind.CERTIFICATE_UNTRUSTED);
+        warnings().clear(WarningKind.CREDENTIALS_REFUSED);
+        warnings().clear(WarningKind.CERTIFICATE_UNTRUSTED);
         String section = subscription.source().key();
         String cause = String.valueOf(reason.getMessage());
         if (reason.refusesCredentials()) {
             monitor.recordRefusal();
-            monitor.cannotConnect(WarningKind.CREDENTIALS_REFUSED, cause, Warning.credentialsAdvice(section));
+            warnings().raise(WarningKind.CREDENTIALS_REFUSED, cause, ConnectAdvice.credentials(section));
         } else if (reason.isUntrustedCertificate()) {
-            monitor.cannotConnect(WarningKind.CERTIFICATE_UNTRUSTED, cause, Warning.certificateAdvice(section));
+            warnings().raise(WarningKind.CERTIFICATE_UNTRUSTED, cause, ConnectAdvice.certificate(section));
         }
     }
 
@@ -142,74 +144,74 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
 
     private void resuming(String silence, Duration waited) {
         BrokerSettings source = subscription.source();
-        monitor.warn(
-                WarningKind.SESSION_RESUMING,
-                false,
-                String.format(
-                        Locale.ROOT,
-                        "%s %s for over %d s; it may be loading a large backlog",
-                        source.displayName(),
-                        silence,
-                        waited.toSeconds()),
-                "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
-                        .formatted(source.key()));
+        warnings()
+                .raise(
+                        WarningKind.SESSION_RESUMING,
+                        String.format(
+                                Locale.ROOT,
+                                "%s %s for over %d s; it may be loading a large backlog",
+                                source.displayName(),
+                                silence,
+                                waited.toSeconds()),
+                        "Do not restart or reconfigure, because EMQX destroys a busy session on a new connection. The wait ends after twice %s.keepalive_s of silence"
+                                .formatted(source.key()));
     }
 
     public void resumeEnded() {
-        monitor.clear(WarningKind.SESSION_RESUMING);
+        warnings().clear(WarningKind.SESSION_RESUMING);
     }
 
     /** @param conflict null if there is none */
     public void clientIdConflict(@Nullable String conflict) {
         if (conflict == null) {
-            monitor.clear(WarningKind.CLIENT_ID_CONFLICT);
+            warnings().clear(WarningKind.CLIENT_ID_CONFLICT);
         } else {
-            monitor.warn(
-                    WarningKind.CLIENT_ID_CONFLICT,
-                    true,
-                    conflict,
-                    "Give each site its own " + subscription.source().key() + ".clientid_prefix");
+            warnings()
+                    .raise(
+                            WarningKind.CLIENT_ID_CONFLICT,
+                            conflict,
+                            "Give each site its own " + subscription.source().key() + ".clientid_prefix");
         }
     }
 
     /** @param bridges those that hold up the session that this bridge shares with them; empty if none does */
     public void blockedBy(List<String> bridges) {
         if (bridges.isEmpty()) {
-            monitor.clear(WarningKind.SHARED_SESSION_BLOCKED);
+            warnings().clear(WarningKind.SHARED_SESSION_BLOCKED);
         } else {
-            monitor.warn(
-                    WarningKind.SHARED_SESSION_BLOCKED,
-                    true,
-                    "no messages arrive, because the session '%s' is shared with a bridge that is not storing its own: %s"
-                            .formatted(Printable.of(subscription.wireClientId()), String.join(", ", bridges)),
-                    "Check the status of that bridge. The broker holds the QoS 1 and 2 messages meanwhile");
+            warnings()
+                    .raise(
+                            WarningKind.SHARED_SESSION_BLOCKED,
+                            "no messages arrive, because the session '%s' is shared with a bridge that is not storing its own: %s"
+                                    .formatted(Printable.of(subscription.wireClientId()), String.join(", ", bridges)),
+                            "Check the status of that bridge. The broker holds the QoS 1 and 2 messages meanwhile");
         }
     }
 
     public void shareGroupVerified(boolean verified) {
         if (verified) {
-            monitor.clear(WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED);
+            warnings().clear(WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED);
         } else {
-            monitor.warn(
-                    WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED,
-                    true,
-                    subscription.source().displayName()
-                            + " accepted a shared subscription but did not deliver a test message through it",
-                    "Set cluster.enabled = false if the broker does not support shared subscriptions; otherwise allow access to "
-                            + SharedSubscriptionProbe.TOPIC_PREFIX + "#");
+            warnings()
+                    .raise(
+                            WarningKind.SHARED_SUBSCRIPTION_UNVERIFIED,
+                            subscription.source().displayName()
+                                    + " accepted a shared subscription but did not deliver a test message through it",
+                            "Set cluster.enabled = false if the broker does not support shared subscriptions; otherwise allow access to "
+                                    + SharedSubscriptionProbe.TOPIC_PREFIX + "#");
         }
     }
 
     public void backlogReached(int limit) {
-        monitor.warn(
-                WarningKind.BROKER_QUEUE_FULL,
-                true,
-                String.format(
-                        Locale.ROOT,
-                        "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest",
-                        subscription.source().displayName(),
-                        limit),
-                "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
+        warnings()
+                .raise(
+                        WarningKind.BROKER_QUEUE_FULL,
+                        String.format(
+                                Locale.ROOT,
+                                "%s had queued about %d messages for the disconnected session, a common default limit, and probably dropped the rest",
+                                subscription.source().displayName(),
+                                limit),
+                        "Check the broker's log, and raise its queue limit per client" + EMQX_CAVEAT);
     }
 
     /**
@@ -217,16 +219,20 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
      * nothing.
      */
     public void windowSaturated(int ceiling) {
-        if (!monitor.isActive(WarningKind.BROKER_BACKLOG)) {
-            monitor.warn(
-                    WarningKind.BROKER_BACKLOG,
-                    false,
-                    String.format(
-                            Locale.ROOT,
-                            "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited",
-                            subscription.source().displayName(),
-                            ceiling),
-                    "Check the broker's log, and raise its queue or in-flight limit per client" + EMQX_CAVEAT);
+        if (!warnings().isActive(WarningKind.BROKER_BACKLOG)) {
+            warnings()
+                    .raise(
+                            WarningKind.BROKER_BACKLOG,
+                            String.format(
+                                    Locale.ROOT,
+                                    "%s delivered a long burst with at most %d messages in flight, and may have dropped messages if its queue is limited",
+                                    subscription.source().displayName(),
+                                    ceiling),
+                            "Check the broker's log, and raise its queue or in-flight limit per client" + EMQX_CAVEAT);
         }
+    }
+
+    private WarningRegistry warnings() {
+        return monitor.registry();
     }
 }

@@ -1,10 +1,10 @@
 package dev.mqttdq.offender.egress.retry;
 
-import dev.mqttdq.mqtt.client.LinkWarning;
+import dev.mqttdq.status.Warning;
 
 /** Decides on a message by a diagnosis. */
 final class Guessing {
-    boolean drops(LinkWarning diagnosis) {
-        return diagnosis.losesIncoming();
+    boolean drops(Warning diagnosis) {
+        return diagnosis.lost();
     }
 }

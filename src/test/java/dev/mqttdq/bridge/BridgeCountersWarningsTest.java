@@ -1,28 +1,29 @@
-package dev.mqttdq.bridge.status;
+package dev.mqttdq.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.bridge.BridgeSnapshotBuilder;
-import java.util.List;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.bridge.status.BridgeStatus;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.junit.jupiter.api.Test;
 
-class BridgeWarningsTest {
+class BridgeCountersWarningsTest {
 
-    private final BridgeWarnings warnings = new BridgeWarnings("b", () -> 0);
+    private final BridgeCounters counters = new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0);
 
     @Test
     void anErrorOnALoopIsTheStatusUntilTheBridgeIsRebuilt() {
-        warnings.taskFailed(new OutOfMemoryError());
+        counters.taskFailed(new OutOfMemoryError());
 
         BridgeSnapshot bridge = BridgeSnapshotBuilder.bridge("b")
-                .warning(warnings.with(List.of()).get(0))
+                .warning(counters.source().warnings().get(0))
                 .build();
 
         assertThat(bridge.status()).isEqualTo(BridgeStatus.ERROR);
         assertThat(bridge.statusReason())
                 .isEqualTo("An internal error may have stopped the bridge: java.lang.OutOfMemoryError");
         assertThat(bridge.advice()).startsWith("Restart the service");
-        warnings.clear();
-        assertThat(warnings.with(List.of())).isEmpty();
+        counters.clearOwnWarnings();
+        assertThat(counters.source().warnings()).isEmpty();
     }
 }
