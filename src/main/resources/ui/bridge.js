@@ -163,7 +163,7 @@ function Connectors({bridge}) {
   const connected = bridge.connectors.filter(connector => connector.status === 'connected').length;
   return html`
     <section>
-      <h2>Connectors <span class="muted">${connected} of ${bridge.connectors.length} connected</span></h2>
+      <h2>Connections <span class="muted">${connected} of ${bridge.connectors.length} connected</span></h2>
       ${bridge.rtt_ms > 0 && html`
         <p class="muted">Round trip ${count(bridge.rtt_ms)} ms, window ${count(bridge.window)}, ${bytes(bridge.bytes_sent)} sent, bottleneck: ${words(bridge.bottleneck)}</p>`}
       ${bridge.batches && html`
