@@ -37,6 +37,12 @@ final class DiskLog implements PartitionLog {
 
     private static final long MIN_SEGMENT_BYTES = 128 * 1024;
 
+    /**
+     * Fits into MVStore's write buffer of 1 MB, with the journal's records. A larger batch saves fsyncs, but grows that
+     * buffer each time, which doubles the processor time of storing.
+     */
+    private static final long FAST_DEVICE_BATCH_BYTES = 768 * 1024;
+
     /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
     private static final int MIN_SEGMENTS = 8;
 
@@ -107,7 +113,7 @@ final class DiskLog implements PartitionLog {
             journal = new PartitionJournal(
                     directory, store, settled, state.endOffset(), clock, share, () -> joinJournal(wakeUp));
             journal.configure(settings);
-            segments = new Segments(directory, settled, journal);
+            segments = new Segments(directory, settled, journal, clock);
             recovery.open(segments);
             segments.expectScatteredReads(settings.groupLevels() > 0);
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -183,7 +189,8 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public long maxBatchBytes() {
-        return activeSegmentBytes() / 4;
+        long bytes = activeSegmentBytes() / 4;
+        return segments.hasSlowFsyncs() ? bytes : Math.min(FAST_DEVICE_BATCH_BYTES, bytes);
     }
 
     private long activeSegmentBytes() {

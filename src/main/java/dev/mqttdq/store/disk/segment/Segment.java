@@ -253,9 +253,9 @@ public final class Segment {
     /**
      * Appends all blocks or none.
      *
-     * @param sync whether to fsync them
+     * @param sync runs their fsync; null for none
      */
-    void append(List<Block> added, boolean sync) {
+    void append(List<Block> added, @Nullable FsyncTimer sync) {
         Block last = added.get(added.size() - 1);
         access("write", map -> {
             added.forEach(block -> map.put(2 * block.firstOffset(), block));
@@ -268,8 +268,8 @@ public final class Segment {
                 // MVStore would keep the grown buffer for each open segment. Taking it out of its pool frees it.
                 map.getStore().getFileStore().getWriteBuffer();
             }
-            if (sync) {
-                map.getStore().sync();
+            if (sync != null) {
+                sync.run(map.getStore()::sync);
             }
         });
         fileBytes = PartitionDirectory.size(file);

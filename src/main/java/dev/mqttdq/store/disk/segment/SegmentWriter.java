@@ -46,7 +46,7 @@ public final class SegmentWriter implements AutoCloseable {
     }
 
     private void commit() {
-        target.append(full, false);
+        target.append(full, null);
         full.clear();
         committedTo = open.endPosition();
     }

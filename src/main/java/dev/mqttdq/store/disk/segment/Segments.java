@@ -10,6 +10,7 @@ import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.record.Block;
 import dev.mqttdq.store.record.BlockBuilder;
 import dev.mqttdq.store.record.StoredRecord;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,6 +30,7 @@ public final class Segments {
     private final PartitionDirectory directory;
     private final SettledOffsets settled;
     private final PartitionJournal journal;
+    private final FsyncTimer fsyncs;
     /** The segments by the first offset that each may hold. */
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
 
@@ -43,7 +45,9 @@ public final class Segments {
     /** The last segment, if only the journal has its records. */
     private @Nullable Segment journalOnly;
 
-    public Segments(PartitionDirectory directory, SettledOffsets settled, PartitionJournal journal) {
+    public Segments(
+            PartitionDirectory directory, SettledOffsets settled, PartitionJournal journal, InstantSource clock) {
+        fsyncs = new FsyncTimer(clock);
         this.journal = journal;
         this.directory = directory;
         this.settled = settled;
@@ -195,6 +199,11 @@ public final class Segments {
         }
     }
 
+    /** Whether the device's fsyncs take so long that they limit the rate of storing. */
+    public boolean hasSlowFsyncs() {
+        return fsyncs.isSlow();
+    }
+
     public Totals totals() {
         return totals;
     }
@@ -307,7 +316,7 @@ public final class Segments {
 
     /** Writes blocks to a segment file, including the records that only the journal had. */
     private void store(Segment target, List<Block> blocks, boolean sync) {
-        target.append(blocks, sync);
+        target.append(blocks, sync ? fsyncs : null);
         Totals moved = Totals.NONE;
         if (journalOnly != null) {
             moved = journalOnly.unsettled();

@@ -20,15 +20,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.h2.mvstore.DataUtils;
 import org.h2.mvstore.MVStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SegmentFilesTest {
@@ -71,9 +75,14 @@ class SegmentFilesTest {
         assertThat(segments()).containsAll(ascii);
     }
 
-    @Test
-    void aBurstTakesFewCommitsBecauseEachCostsAnFsync() throws IOException {
-        try (QueueFixture queue = QueueFixture.open(directory)) {
+    @ParameterizedTest
+    @CsvSource({"0, 9, 16", "100, 3, 5"})
+    void aBurstTakesFewerCommitsIfFsyncsAreSlow(long fsyncMillis, long atLeast, long atMost) throws IOException {
+        AtomicLong now = new AtomicLong();
+        // Time passes between any two readings.
+        InstantSource clock = () -> Instant.ofEpochMilli(now.addAndGet(fsyncMillis));
+        PartitionQueues queues = new PartitionQueues(new DiskLogStore(clock), InstantSource.system(), System::nanoTime);
+        try (QueueFixture queue = QueueFixture.open(directory, QueueFixture.SETTINGS, queues)) {
             List<CompletableFuture<Void>> stored = new ArrayList<>();
             queue.whileItStandsStill(() -> {
                 for (int i = 0; i < 512; i++) {
@@ -87,7 +96,7 @@ class SegmentFilesTest {
                 .fileName(segments().get(0).toString())
                 .readOnly()
                 .open()) {
-            assertThat(store.getCurrentVersion()).as("commits for 8 MB").isBetween(2L, 4L);
+            assertThat(store.getCurrentVersion()).as("commits for 8 MB").isBetween(atLeast, atMost);
         }
     }
 
