@@ -106,7 +106,7 @@ final class HoconAssignments {
                 advance();
             } while (token.equals("\n"));
         }
-        List<String> value = readValue(block, key);
+        List<String> value = readValue(block, key, appends);
         if (value.isEmpty()) {
             return;
         }
@@ -128,8 +128,8 @@ final class HoconAssignments {
         }
     }
 
-    /** Returns the tokens of a value, without those of its blocks. A block in a list is one token. */
-    private List<String> readValue(Block block, String key) {
+    /** Returns the tokens of a value, without those of its blocks. A block in a list, or after +=, is one token. */
+    private List<String> readValue(Block block, String key, boolean appends) {
         List<String> value = new ArrayList<>();
         int openLists = 0;
         boolean startsItem = true;
@@ -137,7 +137,7 @@ final class HoconAssignments {
             if (token.equals("{")) {
                 int from = consumed.length();
                 advance();
-                if (openLists > 0) {
+                if (openLists > 0 || appends) {
                     readBlock(new Block("[" + from + "]."));
                     value.add(consumed.substring(from));
                 } else {
