@@ -1,7 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.access.Limits;
-import dev.mqttdq.listener.report.ListenerReports;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.PendingConnections;
 import io.micrometer.core.instrument.Gauge;
@@ -51,7 +51,7 @@ final class Admission {
 
     private final Limits limits;
     private final ConnectionLimit connectionLimit;
-    private final ListenerReports reports;
+    private final ClientReports reports;
     private final IntSupplier passwordBacklog;
     private final PendingConnections active = new PendingConnections();
     private final PendingConnections handshaking = new PendingConnections();
@@ -76,7 +76,7 @@ final class Admission {
     Admission(
             Limits limits,
             ConnectionLimit connectionLimit,
-            ListenerReports reports,
+            ClientReports reports,
             MeterRegistry meters,
             IntSupplier passwordBacklog) {
         this.limits = limits;

@@ -345,7 +345,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     @Override
     public void timedOut(MessageQueueSettings queue) {
-        context.clients().acknowledgementTimedOut(name.toString(), queue.name());
+        context.reports().acknowledgementTimedOut(name.toString(), queue.name());
         disconnect(Disconnect.IMPLEMENTATION_SPECIFIC_ERROR, CloseCause.TIMEOUT);
     }
 
@@ -421,7 +421,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         if (event instanceof IdleStateEvent silence) {
             if (silence.state() == IdleState.READER_IDLE) {
                 if (!over && !publishes.explainsSilence()) {
-                    context.clients().keepAliveExpired(name.toString());
+                    context.reports().keepAliveExpired(name.toString());
                     disconnect(Disconnect.KEEP_ALIVE_TIMEOUT, lost());
                 }
             } else if (writeTimeout.hasExpired(silence)) {

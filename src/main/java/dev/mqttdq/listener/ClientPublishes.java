@@ -242,7 +242,7 @@ final class ClientPublishes implements PacketFramer.Gate {
     void unreadable(Disconnect reason, String cause) {
         PublishHeader publish = framer.currentPublish();
         if (publish == null) {
-            session.refused(null, cause);
+            session.refused(context.reports().refusedPacket(session.name(), cause));
         } else {
             session.notStored(
                     publish.topic(), PublishRefusal.invalid(cause, reason == Disconnect.PACKET_TOO_LARGE), true);

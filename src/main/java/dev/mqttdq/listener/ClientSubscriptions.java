@@ -124,17 +124,14 @@ final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 subscriptions.remove(topic);
-                context.reports().refusedSubscription(client, topic, rejection.reason());
-                if (!isLockedOut(topic)) {
-                    context.clients()
-                            .refusedSubscription(
-                                    client.toString(),
-                                    topic,
-                                    queuesMeantBy(topic),
-                                    rejection.reason(),
-                                    rejection.advice());
-                }
-                session.refused(topic, rejection.reason());
+                session.refused(context.reports()
+                        .refusedSubscription(
+                                client,
+                                topic,
+                                queuesMeantBy(topic),
+                                rejection.reason(),
+                                rejection.advice(),
+                                isLockedOut(topic)));
                 reason = reason == null ? rejection.reason() : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
                 code = mqtt5 ? rejection.code() : SubAck.UNSPECIFIED_ERROR;
@@ -195,7 +192,7 @@ final class ClientSubscriptions {
             if (queue.hasGroups()) {
                 return CompletableFuture.completedFuture(Rejection.noGroup(topic, queue));
             }
-            context.clients()
+            context.reports()
                     .silentSubscription(
                             client.toString(),
                             asked,
@@ -205,7 +202,7 @@ final class ClientSubscriptions {
         }
         if (!mayCreate(topic)) {
             if (queue == null && topic.filter() != null && !topic.shared() && !client.isInstance()) {
-                context.clients()
+                context.reports()
                         .silentSubscription(
                                 client.toString(),
                                 asked,
@@ -244,7 +241,7 @@ final class ClientSubscriptions {
         session.subscribed(kept());
         subscriptions.forEach((topic, subscribed) -> {
             if (subscribed.resolution instanceof Rejection rejection && !isLockedOut(topic)) {
-                context.clients()
+                context.reports()
                         .unservedSubscription(client.toString(), topic, rejection.reason(), rejection.advice());
             }
         });

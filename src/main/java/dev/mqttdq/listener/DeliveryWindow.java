@@ -4,7 +4,7 @@ import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.publish.ReadAhead;
-import dev.mqttdq.listener.report.ListenerReports;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -39,7 +39,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     private final ClientName client;
     private final long maximumPacketSize;
     private final UnsentBytes unsent;
-    private final ListenerReports reports;
+    private final ClientReports reports;
     private final Runnable wakeSoon;
     private final int window;
 

@@ -9,7 +9,6 @@ import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.publish.SharedBatches;
 import dev.mqttdq.listener.report.ClientReports;
-import dev.mqttdq.listener.report.ListenerReports;
 import dev.mqttdq.listener.transport.ClientCertificates;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.ExpiringDevices;
@@ -43,8 +42,7 @@ record ListenerContext(
         Admission admission,
         IncompletePackets incomplete,
         UnsentBytes unsent,
-        ListenerReports reports,
-        ClientReports clients,
+        ClientReports reports,
         MissingSubscriptions missingSubscriptions,
         Sessions sessions,
         PublisherGate publishers,
@@ -65,13 +63,14 @@ record ListenerContext(
             RandomGenerator random,
             long publishBytes) {
         Limits limits = environment.limits();
-        ListenerReports reports = new ListenerReports(environment.meters(), environment.nanoTime());
+        Routing routing = environment.routing();
+        ClientReports reports =
+                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime());
         PasswordAuthenticator logins = new PasswordAuthenticator(
                 "queue-listener-login",
                 PasswordEncoderFactories.createDelegatingPasswordEncoder(),
                 environment.nanoTime(),
                 limits.refusalDelay());
-        Routing routing = environment.routing();
         ConnectionLimit connectionLimit =
                 new ConnectionLimit(() -> access.get().settings(), environment.resources(), environment.nanoTime());
         IncompletePackets incomplete = new IncompletePackets(
@@ -81,8 +80,6 @@ record ListenerContext(
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
         PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
         routing.sources().beforeDrain(publishers::closeForDrain);
-        ClientReports clients =
-                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime());
         return new ListenerContext(
                 subscriptions,
                 access,
@@ -94,8 +91,7 @@ record ListenerContext(
                 incomplete,
                 new UnsentBytes(limits.allUnsentBytes()),
                 reports,
-                clients,
-                new MissingSubscriptions(subscriptions, clients, loop),
+                new MissingSubscriptions(subscriptions, reports, loop),
                 sessions,
                 publishers,
                 routing,

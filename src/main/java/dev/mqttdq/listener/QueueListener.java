@@ -217,7 +217,7 @@ public final class QueueListener
                 ports.state().port(any -> true),
                 problem,
                 all.size(),
-                context.clients().refusedPublishes(),
+                context.reports().refusedPublishes(),
                 context.reports().lastRefusal(),
                 all.stream()
                         .filter(one -> name.apply(one).contains(search))
@@ -226,7 +226,7 @@ public final class QueueListener
                         .toList(),
                 ports.state().port(Endpoint::tls),
                 context.reports().refusedLogins(),
-                context.clients().recentRefusals().all());
+                context.reports().recentRefusals().all());
     }
 
     private List<ListenerView.Connection> allConnections() {

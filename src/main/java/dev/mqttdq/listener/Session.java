@@ -13,7 +13,6 @@ import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.publish.RepeatedPublishes;
 import dev.mqttdq.listener.publish.StallTimer;
-import dev.mqttdq.listener.report.ClientHistory;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -97,7 +96,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     }
 
     private void stalled(String topic) {
-        context.clients()
+        context.reports()
                 .stalled(
                         name.toString(),
                         topic,
@@ -333,13 +332,8 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {
         PublishRefusal exact = refusal.equals(PublishRefusal.DENIED) ? denial(topic, closes) : refusal;
-        context.clients()
-                .refusedPublish(name.toString(), name.username(), topic, publishes.destinations(topic), exact, closes);
+        lastRefusal = context.reports().refusedPublish(name, topic, publishes.destinations(topic), exact, closes);
         ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
-        refused(topic, refusal.reason());
-        context.reports()
-                .history()
-                .refused(ClientHistory.Action.PUBLISH, name.username(), name.clientId(), topic, exact.reason());
     }
 
     /** A deny rule for a topic does not ask for a client that is stuck reconnecting. */
@@ -351,34 +345,26 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         if (closes) {
             return PublishRefusal.DENIED;
         }
-        return access.deniesPublishingByRule(name, topic) || topic.startsWith(ClientPublishes.BRIDGE_STATE)
-                ? PublishRefusal.DENY_RULE
-                : PublishRefusal.NO_RULE;
+        boolean intended = access.deniesPublishingByRule(name, topic) || topic.startsWith(ClientPublishes.BRIDGE_STATE);
+        return intended ? PublishRefusal.DENY_RULE : PublishRefusal.NO_RULE;
     }
 
     @Override
     public void waitsForBroker(String topic) {
-        context.clients().waitsForBroker(name.toString(), topic);
+        context.reports().waitsForBroker(name.toString(), topic);
     }
 
     @Override
     public void expired(String topic) {
-        context.clients().expired(name.toString(), topic);
+        context.reports().expired(name.toString(), topic);
     }
 
     @Override
     public void skipped() {
-        context.clients().skipped();
+        context.reports().skipped();
     }
 
-    void refused(@Nullable String topic, String reason) {
-        lastRefusal = new ListenerView.LastRefusal(
-                context.clock().instant(),
-                name.clientId(),
-                name.username(),
-                topic == null ? null : Printable.of(topic),
-                reason);
-        context.reports().remember(lastRefusal);
-        context.clients().recentRefusals().add(lastRefusal);
+    void refused(ListenerView.LastRefusal refusal) {
+        lastRefusal = refusal;
     }
 }

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.value.Records;
+import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.listener.access.Limits;
-import dev.mqttdq.listener.report.ListenerReports;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.DefaultChannelId;
@@ -28,8 +29,8 @@ class AdmissionTest {
     private Listener settings = ListenerFixture.open(0);
     private final ConnectionLimit limit = new ConnectionLimit(
             () -> settings, new ConnectionLimit.Resources(128 << 20, () -> Integer.MAX_VALUE, () -> 0), () -> 0);
-    private final Admission admission =
-            new Admission(Limits.DEFAULT, limit, new ListenerReports(meters, () -> 0), meters, backlog::get);
+    private final Admission admission = new Admission(
+            Limits.DEFAULT, limit, new ClientReports(new ClientProblems(), meters, () -> 0), meters, backlog::get);
     private final List<EmbeddedChannel> channels = new ArrayList<>();
     private final List<Integer> started = new ArrayList<>();
 

@@ -38,6 +38,11 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
             "its destination was not available, and a will or QoS 0 message is not sent again",
             "Check the status of its bridge or queue, and publish with QoS 1");
 
+    /** The reason for the lists of recent refusals, which do not distinguish the kinds of denial. */
+    public String shortReason() {
+        return outcome == Outcome.DENIED ? DENIED.reason : reason;
+    }
+
     /** Whether the operator's rules ask for it, so that it needs no attention. */
     public boolean isIntended() {
         return equals(DENY_RULE) || equals(LOCKED_OUT);

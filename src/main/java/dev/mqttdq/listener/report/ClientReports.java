@@ -1,32 +1,48 @@
 package dev.mqttdq.listener.report;
 
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.listener.publish.PublishRefusal;
+import dev.mqttdq.listener.transport.ClientErrors;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts and logs what goes wrong for authenticated clients, and shows those that are stuck in the status. Thread-safe.
+ * Counts what goes wrong for clients as {@code mqtt_dq_listener_*}, logs it, lists it for the API, and shows the clients
+ * that are stuck in the status. Each event is one call. The log stays bounded, whatever a client does. Thread-safe.
  */
 public final class ClientReports {
 
@@ -37,6 +53,8 @@ public final class ClientReports {
 
     private static final int MAX_OWN_WARNINGS_PER_USER = 8;
 
+    private static final int LISTED_LOGINS = 20;
+
     private record Origin(
             Outcome outcome,
             boolean intended,
@@ -45,26 +63,43 @@ public final class ClientReports {
 
     private final ClientProblems problems;
     private final LongSupplier nanoTime;
+    private final InstantSource clock = InstantSource.system();
+    private final Counter refusedConnections;
+    private final Counter refusedLogins;
+    private final Counter refusedSubscriptions;
+    private final Counter violations;
+    private final Counter resendRequests;
     private final Counter skipped;
     private final Counter expired;
     private final Counter unintended;
     private final RecentRefusals recent = new RecentRefusals();
     private final Map<Origin, RepeatedWarning> refusalWarnings = new HashMap<>();
     private final Map<Outcome, Counter> refused = new EnumMap<>(Outcome.class);
+    private final ClientHistory history = new ClientHistory(MemoryBudget.OF_PROCESS, clock);
+    private final Map<String, ListenerView.RefusedLogin> recentLogins = new LinkedHashMap<>();
+    private volatile ListenerView.@Nullable LastRefusal lastRefusal;
+
+    /** By kind, or by message format. */
     private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
 
     public ClientReports(ClientProblems problems, MeterRegistry meters, LongSupplier nanoTime) {
         this.problems = problems;
         this.nanoTime = nanoTime;
-        skipped = Counter.builder("mqtt_dq_listener_skipped_publishes")
-                .description("Published messages that were acknowledged and not stored, because a setting skips them")
-                .register(meters);
-        expired = Counter.builder("mqtt_dq_listener_expired_publishes")
-                .description("Published messages and wills that expired while they waited for the local broker")
-                .register(meters);
-        unintended = Counter.builder("mqtt_dq_listener_unintended_refusals")
-                .description("Refused messages and wills that no deny rule asked for")
-                .register(meters);
+        refusedConnections = counter(meters, "refused_connections", "Connections closed at the connection limit");
+        refusedLogins = counter(meters, "refused_logins", "Rejected CONNECT packets");
+        refusedSubscriptions = counter(meters, "refused_subscriptions", "Rejected subscriptions");
+        violations = counter(meters, "violations", "Connections closed for protocol violations");
+        resendRequests =
+                counter(meters, "resend_requests", "Connections closed because their messages could not be stored");
+        skipped = counter(
+                meters,
+                "skipped_publishes",
+                "Published messages that were acknowledged and not stored, because a setting skips them");
+        expired = counter(
+                meters,
+                "expired_publishes",
+                "Published messages and wills that expired while they waited for the local broker");
+        unintended = counter(meters, "unintended_refusals", "Refused messages and wills that no deny rule asked for");
         for (Outcome outcome : List.of(Outcome.DENIED, Outcome.UNROUTED, Outcome.REJECTED, Outcome.FAILED)) {
             refused.put(
                     outcome,
@@ -73,6 +108,115 @@ public final class ClientReports {
                             .tag("reason", outcome.name().toLowerCase(Locale.ROOT))
                             .register(meters));
         }
+    }
+
+    private static Counter counter(MeterRegistry meters, String name, String description) {
+        return Counter.builder("mqtt_dq_listener_" + name)
+                .description(description)
+                .register(meters);
+    }
+
+    public ClientHistory history() {
+        return history;
+    }
+
+    public void refusedConnection(String event) {
+        refusedConnections.increment();
+        warn("limit", event);
+    }
+
+    public void evicted(SocketAddress from) {
+        refusedConnections.increment();
+        warnFormatted("connection limit reached for pending logins; closed %s", from);
+    }
+
+    /**
+     * @param username null if it is absent or unknown
+     */
+    public void refusedLogin(
+            @Nullable String username,
+            @Nullable String clientId,
+            InetSocketAddress from,
+            Refusal refusal,
+            String reason,
+            Instant at) {
+        // An alert takes this counter for a sign of wrong credentials.
+        if (refusal != Refusal.SHUTTING_DOWN && refusal != Refusal.DRAINING_OR_IN_STANDBY) {
+            refusedLogins.increment();
+        }
+        listRefusedLogin(username, clientId, from, reason, at);
+        warnFormatted("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
+    }
+
+    /** A connected client has lost its authentication. */
+    public void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
+        listRefusedLogin(client.username(), client.clientId(), from, reason, at);
+        warnFormatted("disconnected %s: %s", client, reason);
+    }
+
+    /**
+     * Lists a refused login, or a connection that fails before its CONNECT. Repeats share one entry, and so displace no
+     * others.
+     */
+    public synchronized void listRefusedLogin(
+            @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason, Instant at) {
+        history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason);
+        String user = username == null ? null : Printable.of(username);
+        String address = from.getAddress().getHostAddress();
+        String key = address + " " + reason + " " + user;
+        ListenerView.RefusedLogin earlier = recentLogins.remove(key);
+        recentLogins.put(
+                key,
+                new ListenerView.RefusedLogin(at, user, address, reason, earlier == null ? 1 : earlier.count() + 1));
+        if (recentLogins.size() > LISTED_LOGINS) {
+            recentLogins.remove(recentLogins.keySet().iterator().next());
+        }
+    }
+
+    /** Newest first. */
+    public synchronized List<ListenerView.RefusedLogin> refusedLogins() {
+        List<ListenerView.RefusedLogin> all = new ArrayList<>(recentLogins.values());
+        Collections.reverse(all);
+        return all;
+    }
+
+    public ListenerView.@Nullable LastRefusal lastRefusal() {
+        return lastRefusal;
+    }
+
+    public void resendRequested(ClientName client, String cause) {
+        resendRequests.increment();
+        warnFormatted("disconnected %s, so that it sends its unacknowledged messages again: %s", client, cause);
+    }
+
+    /** @param client a name or an address */
+    public void violation(Object client, String what) {
+        violations.increment();
+        warnFormatted("closed the connection of %s: %s", client, what);
+    }
+
+    public void tooLarge(ClientName client, String topic) {
+        warnFormatted(
+                "the Maximum Packet Size of %s is too small for a message from %s; keeping it for other consumers",
+                client, topic);
+    }
+
+    /**
+     * Reports the failed connection of the client with this name or address, and distinguishes client errors from
+     * internal ones.
+     */
+    public void failed(Object client, Throwable failure) {
+        Optional<String> clientError = ClientErrors.describe(failure);
+        if (clientError.isPresent()) {
+            violation(client, clientError.get());
+        } else if (!(failure instanceof IOException)) {
+            repeated("bug")
+                    .warn(suppressed -> log.error(
+                            "Listener: unexpected failure of the connection of {}; please report this bug",
+                            Printable.of(client.toString()),
+                            ClientErrors.withoutMessage(failure)));
+        }
+        // Anything else is a connection reset, which is not worth logging.
     }
 
     public void skipped() {
@@ -98,13 +242,10 @@ public final class ClientReports {
     }
 
     /** @param closes whether the refusal closes the connection, so that the client is likely to repeat it for ever */
-    public void refusedPublish(
-            String client,
-            @Nullable String user,
-            String topic,
-            List<Destination> route,
-            PublishRefusal refusal,
-            boolean closes) {
+    public ListenerView.LastRefusal refusedPublish(
+            ClientName name, String topic, List<Destination> route, PublishRefusal refusal, boolean closes) {
+        String client = name.toString();
+        String user = name.username();
         Outcome outcome = refusal.outcome();
         Objects.requireNonNull(refused.get(outcome)).increment();
         String event = "refused a message for " + Printable.of(topic) + " from " + Printable.of(client)
@@ -125,6 +266,22 @@ public final class ClientReports {
                     flowsOf(route),
                     nanoTime.getAsLong());
         }
+        history.refused(ClientHistory.Action.PUBLISH, user, name.clientId(), topic, refusal.reason());
+        return listRefusal(name, topic, refusal.shortReason());
+    }
+
+    /** Lists a packet that is refused before its topic is known. */
+    public ListenerView.LastRefusal refusedPacket(ClientName name, String reason) {
+        return listRefusal(name, null, reason);
+    }
+
+    private ListenerView.LastRefusal listRefusal(ClientName name, @Nullable String topic, String reason) {
+        String shownTopic = topic == null ? null : Printable.of(topic);
+        ListenerView.LastRefusal refusal =
+                new ListenerView.LastRefusal(clock.instant(), name.clientId(), name.username(), shownTopic, reason);
+        lastRefusal = refusal;
+        recent.add(refusal);
+        return refusal;
     }
 
     private static List<String> flowsOf(List<Destination> route) {
@@ -153,8 +310,23 @@ public final class ClientReports {
         return refusalWarnings.computeIfAbsent(key, any -> new RepeatedWarning(nanoTime));
     }
 
-    /** @param queues those that the topic means; without any, the client may depend on a broker to keep publishing */
-    public void refusedSubscription(String client, String topic, List<String> queues, String reason, String advice) {
+    /**
+     * @param queues those that the topic means; without any, the client may depend on a broker to keep publishing
+     * @param intended whether a deny rule locks the client out, so that the status does not show the refusal
+     */
+    public ListenerView.LastRefusal refusedSubscription(
+            ClientName name, String topic, List<String> queues, String reason, String advice, boolean intended) {
+        refusedSubscriptions.increment();
+        history.refused(ClientHistory.Action.SUBSCRIBE, name.username(), name.clientId(), topic, reason);
+        warnFormatted("%s cannot subscribe to %s: %s", name, topic, reason);
+        if (!intended) {
+            showRefusedSubscription(name.toString(), topic, queues, reason, advice);
+        }
+        return listRefusal(name, topic, reason);
+    }
+
+    private void showRefusedSubscription(
+            String client, String topic, List<String> queues, String reason, String advice) {
         String event =
                 "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
         Warning warning = WarningKind.SUBSCRIPTION_REFUSED.with(event + ": " + reason, advice);
@@ -207,9 +379,10 @@ public final class ClientReports {
     }
 
     public void stalled(String client, String topic, List<Destination> route, Duration waited) {
-        String destinations = route.isEmpty()
-                ? "the listener"
-                : route.stream().map(Destination::toString).collect(Collectors.joining(" and "));
+        String destinations = "the listener";
+        if (!route.isEmpty()) {
+            destinations = route.stream().map(Destination::toString).collect(Collectors.joining(" and "));
+        }
         String event = String.format(
                 Locale.ROOT,
                 "a message for %s from %s has waited over %d s for %s",
@@ -234,7 +407,22 @@ public final class ClientReports {
     }
 
     private void warn(String kind, String line) {
-        log(warnings.computeIfAbsent(kind, any -> new RepeatedWarning(nanoTime)), line);
+        log(repeated(kind), line);
+    }
+
+    /**
+     * @param line a format with one {@code %s} for each argument; the arguments may be untrusted input
+     */
+    private void warnFormatted(String line, Object... others) {
+        repeated(line).warn(suppressed -> {
+            Object[] printable =
+                    Stream.of(others).map(String::valueOf).map(Printable::of).toArray();
+            log.warn("Listener: {}{}", line.formatted(printable), RepeatedWarning.suppressed(suppressed));
+        });
+    }
+
+    private RepeatedWarning repeated(String kind) {
+        return warnings.computeIfAbsent(kind, first -> new RepeatedWarning(nanoTime));
     }
 
     private static void log(RepeatedWarning warning, String line) {

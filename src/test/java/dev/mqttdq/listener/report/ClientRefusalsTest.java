@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.listener.FakeRouting;
+import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.response.ListenerView.LastRefusal;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -23,10 +24,15 @@ class ClientRefusalsTest {
     void anotherClientIsLoggedAtOnceAndTheLogStaysBounded(CapturedOutput output) {
         ClientReports reports = new ClientReports(new ClientProblems(), new SimpleMeterRegistry(), () -> 0);
         for (int i = 0; i < 1_000; i++) {
-            reports.refusedPublish("stolen/" + i, "stolen", "flood/1", List.of(), PublishRefusal.LOCKED_OUT, true);
+            reports.refusedPublish(
+                    new ClientName("stolen", Integer.toString(i)),
+                    "flood/1",
+                    List.of(),
+                    PublishRefusal.LOCKED_OUT,
+                    true);
         }
 
-        reports.refusedPublish("pump/7", "pump", "typo/1", List.of(), PublishRefusal.NO_RULE, false);
+        reports.refusedPublish(new ClientName("pump", "7"), "typo/1", List.of(), PublishRefusal.NO_RULE, false);
 
         assertThat(output.getOut()).contains("typo/1 from pump/7");
         assertThat(output.getOut().lines().filter(line -> line.contains("flood/1")))
@@ -39,12 +45,12 @@ class ClientRefusalsTest {
         sources.attach("readings", new FakeRouting.Store());
         ClientReports reports = new ClientReports(sources.problems(), new SimpleMeterRegistry(), () -> 0);
 
-        reports.refusedSubscription("pump/7", "broadcast", List.of(), "no queue", "advice");
-        reports.refusedSubscription("pump/7", "time", List.of(), "no queue", "advice");
+        reports.refusedSubscription(new ClientName("pump", "7"), "broadcast", List.of(), "no queue", "advice", false);
+        reports.refusedSubscription(new ClientName("pump", "7"), "time", List.of(), "no queue", "advice", false);
         assertThat(sources.problems().recent(0)).hasSize(1);
         assertThat(sources.bridgesMayMissMessages(0)).isFalse();
 
-        reports.refusedSubscription("fan/2", "broadcast", List.of(), "no queue", "advice");
+        reports.refusedSubscription(new ClientName("fan", "2"), "broadcast", List.of(), "no queue", "advice", false);
         assertThat(sources.bridgesMayMissMessages(0)).isTrue();
     }
 

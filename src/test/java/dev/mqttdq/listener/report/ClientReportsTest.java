@@ -2,6 +2,7 @@ package dev.mqttdq.listener.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.listener.ListenerLog;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.handler.codec.DecoderException;
@@ -11,7 +12,7 @@ import javax.net.ssl.SSLProtocolException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class ListenerReportsTest {
+class ClientReportsTest {
 
     static Stream<Throwable> failures() {
         return Stream.of(
@@ -25,7 +26,7 @@ class ListenerReportsTest {
     @MethodSource("failures")
     void logsAFailureWithoutTheInputThatItQuotes(Throwable failure) {
         try (ListenerLog log = ListenerLog.started()) {
-            new ListenerReports(new SimpleMeterRegistry(), () -> 0).failed("pump-7", failure);
+            new ClientReports(new ClientProblems(), new SimpleMeterRegistry(), () -> 0).failed("pump-7", failure);
 
             assertThat(log.text()).contains("pump-7").doesNotContain("s3cret");
         }
