@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.Limits;
@@ -43,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +56,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Memory per client is bounded: messages by its window, and unread responses by {@link Limits#unreadAnswers}.
  */
-final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> implements AckTimer.Connection {
+final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> implements ConsumerConnection {
 
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);
 
@@ -106,8 +108,9 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
         mqtt5 = request.mqtt5();
         wantsSession = request.wantsSession();
-        window = new DeliveryWindow(this, channel, request, session, context);
-        subscriptions = new ClientSubscriptions(session, request, window, context);
+        window = new DeliveryWindow(
+                this, channel, request, name, session.packetIds(), session.unacknowledged(), context.consumers());
+        subscriptions = new ClientSubscriptions(this, request, window, context.consumers());
         publishes = new ClientPublishes(this, session, framer, request, context);
     }
 
@@ -121,7 +124,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         // A change since the password check is either active by now, or will find this client in the list.
         checkAccess();
         if (!over) {
-            subscriptions.restore();
+            subscriptions.restore(session.subscriptions());
 
             if (wantsSession && session.subscriptions().isEmpty() && !name.isInstance()) {
                 context.missingSubscriptions().watch(session);
@@ -318,7 +321,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     /** Closes the connection if the client's certificate is revoked. */
     void checkRevocation() {
         SslHandler tls = channel.pipeline().get(SslHandler.class);
-        if (over || tls == null || hash != null || name.username() == null) {
+        boolean usedCertificate = hash == null && name.username() != null;
+        if (over || tls == null || !usedCertificate) {
             return;
         }
         context.certificates().revocation(tls.engine().getSession()).ifPresent(refusal -> {
@@ -331,6 +335,16 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
                             context.clock().instant());
             disconnect(Disconnect.NOT_AUTHORIZED);
         });
+    }
+
+    @Override
+    public void subscriptionsChanged(Map<String, Options> all) {
+        session.subscribed(all);
+    }
+
+    @Override
+    public void subscriptionRefused(ListenerView.LastRefusal refusal) {
+        session.refused(refusal);
     }
 
     @Override
@@ -363,7 +377,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         }
     }
 
-    void disconnect(Disconnect reason) {
+    @Override
+    public void disconnect(Disconnect reason) {
         // A device that has restarted takes its own session or group over.
         disconnect(reason, reason == Disconnect.SESSION_TAKEN_OVER ? CloseCause.LOST : CloseCause.NORMAL);
     }

@@ -51,12 +51,12 @@ final class ClientSubscriptions {
      */
     private static final int SUBACK_BYTES = 16;
 
-    private final Session session;
+    private final ConsumerConnection connection;
     private final ClientName client;
     private final boolean mqtt5;
     private final long maxReasonBytes;
     private final DeliveryWindow window;
-    private final ListenerContext context;
+    private final ConsumerContext context;
 
     /** By the topic of the SUBSCRIBE. */
     private final Map<String, Subscribed> subscriptions = new LinkedHashMap<>(2);
@@ -64,9 +64,10 @@ final class ClientSubscriptions {
     private List<QueueSubscription> consumers = List.of();
     private CompletableFuture<?> decided = CompletableFuture.completedFuture(null);
 
-    ClientSubscriptions(Session session, ConnectRequest connect, DeliveryWindow window, ListenerContext context) {
-        this.session = session;
-        client = session.name();
+    ClientSubscriptions(
+            ConsumerConnection connection, ConnectRequest connect, DeliveryWindow window, ConsumerContext context) {
+        this.connection = connection;
+        client = window.client();
         this.window = window;
         this.context = context;
         mqtt5 = connect.mqtt5();
@@ -124,7 +125,7 @@ final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 subscriptions.remove(topic);
-                session.refused(context.reports()
+                connection.subscriptionRefused(context.reports()
                         .refusedSubscription(
                                 client,
                                 topic,
@@ -201,14 +202,16 @@ final class ClientSubscriptions {
                             "Correct the subscription's queue name or filter");
         }
         if (!mayCreate(topic)) {
-            if (queue == null && topic.filter() != null && !topic.shared() && !client.isInstance()) {
+            TopicFilter filter = topic.filter();
+            boolean expectsCreation = queue == null && !topic.shared() && !client.isInstance();
+            if (expectsCreation && filter != null) {
                 context.reports()
                         .silentSubscription(
                                 client.toString(),
                                 asked,
                                 "that queue does not exist, and the client may not create it",
-                                "Create the queue, or for auto-creation also allow "
-                                        + Printable.of(topic.filter().value()) + " in listener.rules");
+                                "Create the queue, or for auto-creation also allow " + Printable.of(filter.value())
+                                        + " in listener.rules");
             }
             return CompletableFuture.completedFuture(null);
         }
@@ -238,7 +241,7 @@ final class ClientSubscriptions {
         consumers = List.copyOf(wanted.values());
         unused.values().forEach(QueueSubscription::unsubscribe);
         consumers.forEach(consumer -> consumer.attach(context.subscriptions()));
-        session.subscribed(kept());
+        connection.subscriptionsChanged(kept());
         subscriptions.forEach((topic, subscribed) -> {
             if (subscribed.resolution instanceof Rejection rejection && !isLockedOut(topic)) {
                 context.reports()
@@ -301,8 +304,8 @@ final class ClientSubscriptions {
     }
 
     /** Restores the subscriptions of a session. Its client will not subscribe again, so a plain filter always stays. */
-    void restore() {
-        session.subscriptions().forEach((topic, options) -> {
+    void restore(Map<String, Options> ofSession) {
+        ofSession.forEach((topic, options) -> {
             Rejection rejection = subscribe(topic, options);
             if (rejection != null && Resolution.isPlain(topic)) {
                 subscriptions.put(topic, new Subscribed(options, rejection));

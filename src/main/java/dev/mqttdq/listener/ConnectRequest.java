@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** The content of a client's CONNECT (MQTT 5.0 section 3.1). Do not retain it, because it holds the password. */
 final class ConnectRequest {
 
+    private static final int DEFAULT_RECEIVE_MAXIMUM = 65_535;
+
     private final MqttConnectVariableHeader header;
     private final MqttConnectPayload payload;
 
@@ -74,34 +76,39 @@ final class ConnectRequest {
      * The session expiry interval. Before MQTT 5 a client cannot set it, and a persistent session requests the maximum.
      */
     Duration sessionExpiry(Duration most) {
-        long asked = mqtt5()
-                ? Integer.toUnsignedLong(number(MqttProperties.SESSION_EXPIRY_INTERVAL, 0))
-                : wantsSession() ? Long.MAX_VALUE : 0;
+        long asked = 0;
+        if (mqtt5()) {
+            asked = Integer.toUnsignedLong(number(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
+        } else if (wantsSession()) {
+            asked = Long.MAX_VALUE;
+        }
         return Duration.ofSeconds(Math.min(asked, most.toSeconds()));
     }
 
     /** The will message, published if the connection closes without DISCONNECT; null if there is none. */
     @Nullable
     InboundPublish will() {
-        return header.isWillFlag()
-                ? new InboundPublish(
-                        0,
-                        payload.willTopic(),
-                        payload.willMessageInBytes(),
-                        Qos.of(header.willQos()),
-                        header.isWillRetain(),
-                        false,
-                        PublishProperties.decode(payload.willProperties()),
-                        List.of(),
-                        null)
-                : null;
+        if (!header.isWillFlag()) {
+            return null;
+        }
+        return new InboundPublish(
+                0,
+                payload.willTopic(),
+                payload.willMessageInBytes(),
+                Qos.of(header.willQos()),
+                header.isWillRetain(),
+                false,
+                PublishProperties.decode(payload.willProperties()),
+                List.of(),
+                null);
     }
 
     /** The Will Delay Interval, during which the client may reconnect. */
     Duration willDelay() {
-        return payload.willProperties().getProperty(MqttProperties.WILL_DELAY_INTERVAL) instanceof IntegerProperty delay
-                ? Duration.ofSeconds(Integer.toUnsignedLong(delay.value()))
-                : Duration.ZERO;
+        if (payload.willProperties().getProperty(MqttProperties.WILL_DELAY_INTERVAL) instanceof IntegerProperty delay) {
+            return Duration.ofSeconds(Integer.toUnsignedLong(delay.value()));
+        }
+        return Duration.ZERO;
     }
 
     /** Validates the request before authentication. Retained messages may be unavailable altogether. */
@@ -110,10 +117,7 @@ final class ConnectRequest {
             return Optional.of(Refusal.PROTOCOL_ERROR);
         }
         // Only MQTT 3.1 gets this far with an invalid will.
-        if (header.isWillFlag()
-                && (header.willQos() > 2
-                        || payload.willTopic() == null
-                        || !payload.willTopic().matches("[^#+\\x00]+"))) {
+        if (header.isWillFlag() && !isWillValid()) {
             return Optional.of(Refusal.MALFORMED);
         }
         // Enhanced authentication (section 4.12) is not supported.
@@ -121,7 +125,8 @@ final class ConnectRequest {
             return Optional.of(Refusal.UNKNOWN_METHOD);
         }
         // [MQTT-3.2.2-13], because the CONNACK declares retain as unavailable
-        if (!retains && mqtt5() && header.isWillFlag() && header.isWillRetain()) {
+        boolean retainedWill = header.isWillFlag() && header.isWillRetain();
+        if (retainedWill && !retains && mqtt5()) {
             return Optional.of(Refusal.RETAINED_WILL);
         }
         // [MQTT-3.1.3-8] of MQTT 3.1.1: a persistent session requires a client ID
@@ -134,9 +139,15 @@ final class ConnectRequest {
         return Optional.empty();
     }
 
+    private boolean isWillValid() {
+        return header.willQos() <= 2
+                && payload.willTopic() != null
+                && payload.willTopic().matches("[^#+\\x00]+");
+    }
+
     /** The client's Receive Maximum, or the default of MQTT 5 if it sent none (3.1.2.11.3). */
     int window() {
-        return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DeliveryWindow.LARGEST) : DeliveryWindow.LARGEST;
+        return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DEFAULT_RECEIVE_MAXIMUM) : DEFAULT_RECEIVE_MAXIMUM;
     }
 
     /** The requested keep-alive in seconds; 0 disables it. */

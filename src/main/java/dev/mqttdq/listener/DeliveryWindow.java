@@ -45,7 +45,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
 
     private final PacketIds packetIds;
 
-    private final ClientHandler connection;
+    private final ConsumerConnection connection;
     private final long connectedAtNanos;
 
     /** Null for a peer, which times its own clients. */
@@ -84,19 +84,21 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     /** Guarded by this. */
     private @Nullable Runnable onInflight;
 
+    /** @param unacknowledged the packet IDs in flight at the session's last disconnect, by message ID */
     DeliveryWindow(
-            ClientHandler connection,
+            ConsumerConnection connection,
             Channel channel,
             ConnectRequest request,
-            Session session,
-            ListenerContext context) {
+            ClientName client,
+            PacketIds packetIds,
+            Map<String, Integer> unacknowledged,
+            ConsumerContext context) {
         this.connection = connection;
         this.channel = channel;
-        client = session.name();
-        packetIds = session.packetIds();
+        this.client = client;
+        this.packetIds = packetIds;
         // The shared empty map takes no memory for each device and, unlike Map.of(), allows remove.
-        resumable =
-                session.unacknowledged().isEmpty() ? Collections.emptyMap() : new HashMap<>(session.unacknowledged());
+        resumable = unacknowledged.isEmpty() ? Collections.emptyMap() : new HashMap<>(unacknowledged);
         maximumPacketSize = request.maximumPacketSize();
         unsent = context.unsent();
         reports = context.reports();

@@ -15,7 +15,6 @@ import dev.mqttdq.listener.transport.ExpiringDevices;
 import dev.mqttdq.listener.transport.IncompletePackets;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.TaskLoop;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -24,8 +23,6 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
-import org.springframework.security.crypto.factory.PasswordEncoderFactories;
 
 /**
  * The state shared by all connections.
@@ -33,7 +30,7 @@ import org.springframework.security.crypto.factory.PasswordEncoderFactories;
  * @param loop the listener's thread, which owns all connections and sessions
  */
 record ListenerContext(
-        QueueSubscriptions subscriptions,
+        ConsumerContext consumers,
         Supplier<Access> access,
         PasswordAuthenticator logins,
         ClientCertificates certificates,
@@ -41,7 +38,6 @@ record ListenerContext(
         ConnectionLimit connectionLimit,
         Admission admission,
         IncompletePackets incomplete,
-        UnsentBytes unsent,
         ClientReports reports,
         MissingSubscriptions missingSubscriptions,
         Sessions sessions,
@@ -54,59 +50,10 @@ record ListenerContext(
         InstantSource clock,
         Limits limits) {
 
-    /** @param publishBytes the memory for all published messages that are not stored yet */
-    static ListenerContext of(
-            QueueSubscriptions subscriptions,
-            Supplier<Access> access,
-            QueueListener.Environment environment,
-            TaskLoop loop,
-            RandomGenerator random,
-            long publishBytes) {
-        Limits limits = environment.limits();
-        Routing routing = environment.routing();
-        ClientReports reports =
-                new ClientReports(routing.sources().problems(), environment.meters(), environment.nanoTime());
-        PasswordAuthenticator logins = new PasswordAuthenticator(
-                "queue-listener-login",
-                PasswordEncoderFactories.createDelegatingPasswordEncoder(),
-                environment.nanoTime(),
-                limits.refusalDelay());
-        ConnectionLimit connectionLimit =
-                new ConnectionLimit(() -> access.get().settings(), environment.resources(), environment.nanoTime());
-        IncompletePackets incomplete = new IncompletePackets(
-                connectionLimit.incompleteBytes(limits.packetBytes()),
-                channel -> reports.violation(channel.remoteAddress(), connectionLimit.evicted()));
-        Sessions sessions = new Sessions(connectionLimit::sessions, random);
-        PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
-        PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
-        routing.sources().beforeDrain(publishers::closeForDrain);
-        return new ListenerContext(
-                subscriptions,
-                access,
-                logins,
-                new ClientCertificates(),
-                new ExpiringDevices(InstantSource.system(), connectionLimit::sessions),
-                connectionLimit,
-                new Admission(limits, connectionLimit, reports, environment.meters(), logins::backlog),
-                incomplete,
-                new UnsentBytes(limits.allUnsentBytes()),
-                reports,
-                new MissingSubscriptions(subscriptions, reports, loop),
-                sessions,
-                publishers,
-                routing,
-                new SharedBatches(loop),
-                new BrokerRetry(loop),
-                budget,
-                loop,
-                InstantSource.system(),
-                limits);
-    }
-
     /** Applies a change of the users, the rules or the queues to all connections. Any thread may call. */
     void refreshClients() {
         loop.execute(() -> {
-            List<MessageQueueSettings> queues = subscriptions.groupedQueues();
+            List<MessageQueueSettings> queues = consumers.subscriptions().groupedQueues();
             sessions.forEachConnection(client -> client.refresh(queues));
         });
     }

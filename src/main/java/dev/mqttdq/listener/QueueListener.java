@@ -147,7 +147,7 @@ public final class QueueListener
         ioThread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
         io = new EventLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
-        context = ListenerContext.of(
+        context = ListenerWiring.createContext(
                 subscriptions,
                 () -> access,
                 environment,
@@ -172,17 +172,19 @@ public final class QueueListener
         TlsEngines tls = state.tls();
         boolean usesTls = tls != null || settings.get().ssl().isEnabled();
         Integer port = state.port(endpoint -> endpoint.tls() == usesTls);
-        return port == null
-                ? null
-                : new PeerListenerEndpoint(
-                        new ServerAddress(host, port), tls == null ? List.of() : tls.fingerprints(), peerPassword);
+        if (port == null) {
+            return null;
+        }
+        List<String> fingerprints = tls == null ? List.of() : tls.fingerprints();
+        return new PeerListenerEndpoint(new ServerAddress(host, port), fingerprints, peerPassword);
     }
 
     Certificates.Served certificates() {
         TlsEngines tls = ports.state().tls();
-        return tls == null
-                ? Certificates.Served.NONE
-                : tls.state(context.clock().instant(), context.expiring().warnings());
+        if (tls == null) {
+            return Certificates.Served.NONE;
+        }
+        return tls.state(context.clock().instant(), context.expiring().warnings());
     }
 
     /**
@@ -321,9 +323,10 @@ public final class QueueListener
     @Override
     public List<Problem> reserve(Configuration active, Configuration candidate) {
         Listener wanted = candidate.queues().listener();
-        return ListenerResources.opens(candidate) || listens(wanted)
-                ? reserve(active.queues().listener(), wanted)
-                : List.of();
+        if (ListenerResources.opens(candidate) || listens(wanted)) {
+            return reserve(active.queues().listener(), wanted);
+        }
+        return List.of();
     }
 
     List<Problem> reserve(Listener active, Listener wanted) {

@@ -6,12 +6,13 @@ import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.Resolution;
-import dev.mqttdq.listener.transport.ConnectionLimit;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -26,11 +27,9 @@ import io.netty.handler.codec.mqtt.MqttVersion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 
 /** Packet identifiers (MQTT 5.0 section 2.2.1). */
 class DeliveryWindowTest {
@@ -41,20 +40,13 @@ class DeliveryWindowTest {
 
     private final FakeQueues queues = new FakeQueues();
     private final EventLoop loop = new EventLoop("unused", () -> 0);
-    private final ListenerContext context = ListenerContext.of(
+    private final ConsumerContext context = new ConsumerContext(
             queues,
             () -> NOBODY,
-            new QueueListener.Environment(
-                    new DefaultSslBundleRegistry(),
-                    new SimpleMeterRegistry(),
-                    () -> 0,
-                    new FakeRouting(),
-                    () -> 0,
-                    Limits.DEFAULT,
-                    ConnectionLimit.Resources.HEAP_ONLY),
+            new UnsentBytes(Limits.DEFAULT.allUnsentBytes()),
+            new ClientReports(new ClientProblems(), new SimpleMeterRegistry(), () -> 0),
             loop,
-            new Random(1),
-            1 << 20);
+            Limits.DEFAULT);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final DeliveryWindow window = new DeliveryWindow(
             null,
@@ -63,7 +55,9 @@ class DeliveryWindowTest {
                     .protocolVersion(MqttVersion.MQTT_5)
                     .clientId("c")
                     .build()),
-            new Session(new ClientName(PeerListenerEndpoint.USERNAMES + "peer", "c"), new PacketIds(0, 0), context),
+            new ClientName(PeerListenerEndpoint.USERNAMES + "peer", "c"),
+            new PacketIds(0, 0),
+            Map.of(),
             context);
     private final QueueSubscription subscription = new QueueSubscription(
             window,

@@ -47,7 +47,7 @@ public final class ListenerAssembly {
                 () -> PacketIds.nextRange(catalog, network.random()),
                 Limits.DEFAULT,
                 ConnectionLimit.Resources.HEAP_ONLY);
-        context = ListenerContext.of(
+        context = ListenerWiring.createContext(
                 queues.subscriptions(), () -> access, environment, loop, network.random(), publishBytes);
         context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
         routing.reportPort(true, null);

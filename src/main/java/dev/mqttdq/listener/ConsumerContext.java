@@ -1,0 +1,21 @@
+package dev.mqttdq.listener;
+
+import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.report.ClientReports;
+import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions;
+import java.util.function.Supplier;
+
+/**
+ * The part of the listener's shared state that delivers messages to clients.
+ *
+ * @param loop the listener's thread
+ */
+record ConsumerContext(
+        QueueSubscriptions subscriptions,
+        Supplier<Access> access,
+        UnsentBytes unsent,
+        ClientReports reports,
+        TaskLoop loop,
+        Limits limits) {}
