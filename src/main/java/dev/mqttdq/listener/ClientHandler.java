@@ -2,12 +2,16 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.AckTimer;
+import dev.mqttdq.listener.consume.ClientSubscriptions;
+import dev.mqttdq.listener.consume.ConsumerConnection;
 import dev.mqttdq.listener.consume.DelayedClose;
+import dev.mqttdq.listener.consume.DeliveryWindow;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.transport.MessageRate;
 import dev.mqttdq.listener.transport.PacketCheck;
 import dev.mqttdq.listener.transport.PacketFramer;

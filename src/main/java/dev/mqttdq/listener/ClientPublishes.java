@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.Publication.Outcome;

@@ -6,6 +6,7 @@ import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.transport.ConnectionLimit;

@@ -2,7 +2,9 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.consume.ConsumerContext;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
+import dev.mqttdq.listener.consume.UnsentBytes;
 import dev.mqttdq.listener.publish.BrokerRetry;
 import dev.mqttdq.listener.publish.PublishBudget;
 import dev.mqttdq.listener.publish.Routing;

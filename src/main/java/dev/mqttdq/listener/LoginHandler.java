@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.transport.ClientCertificates;

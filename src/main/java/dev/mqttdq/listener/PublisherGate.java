@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.PublishBudget;

@@ -2,10 +2,12 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.key.Publisher;
-import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
+import dev.mqttdq.listener.consume.PacketIds;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Publication;
 import dev.mqttdq.listener.publish.PublishBudget;

@@ -1,6 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.consume.PacketIds;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Queues in memory, on one thread of their own. They know no window: what limits a client is up to the listener. A
  * message that a client rejected is not offered to it again.
  */
-final class FakeQueues implements QueueSubscriptions, AutoCloseable {
+public final class FakeQueues implements QueueSubscriptions, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(FakeQueues.class);
 
@@ -74,7 +74,7 @@ final class FakeQueues implements QueueSubscriptions, AutoCloseable {
         loop.execute(() -> queue(queue).add(message));
     }
 
-    static BridgeMessage message(String topic, byte[] payload, MessageProperties properties) {
+    public static BridgeMessage message(String topic, byte[] payload, MessageProperties properties) {
         return new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, properties);
     }
 

@@ -5,6 +5,7 @@ import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;

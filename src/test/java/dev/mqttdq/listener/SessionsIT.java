@@ -5,6 +5,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.testkit.WireClient;

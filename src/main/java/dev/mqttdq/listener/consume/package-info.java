@@ -1,4 +1,4 @@
-/** Decides what a subscription means, and watches the clients that consume a group. */
+/** Delivers queued messages to clients: subscriptions, flow control and acknowledgements. */
 @NullMarked
 package dev.mqttdq.listener.consume;
 

@@ -1,12 +1,11 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.listener.QueueSubscription.Filter;
-import dev.mqttdq.listener.QueueSubscription.Options;
-import dev.mqttdq.listener.QueueSubscription.Selection;
 import dev.mqttdq.listener.access.ClientName;
-import dev.mqttdq.listener.consume.Rejection;
-import dev.mqttdq.listener.consume.Resolution;
+import dev.mqttdq.listener.access.ConnectRequest;
+import dev.mqttdq.listener.consume.QueueSubscription.Filter;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.QueueSubscription.Selection;
 import dev.mqttdq.listener.consume.Resolution.Resolved;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
@@ -43,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * The subscriptions of one client, and the consumers that serve them. A plain filter can read several queues, and all
  * plain filters within one group share a consumer. Confined to the event loop of its connection.
  */
-final class ClientSubscriptions {
+public final class ClientSubscriptions {
 
     /**
      * The size of a SUBACK without its codes and reason string. The reason is omitted if it exceeds the client's packet
@@ -64,7 +63,7 @@ final class ClientSubscriptions {
     private List<QueueSubscription> consumers = List.of();
     private CompletableFuture<?> decided = CompletableFuture.completedFuture(null);
 
-    ClientSubscriptions(
+    public ClientSubscriptions(
             ConsumerConnection connection, ConnectRequest connect, DeliveryWindow window, ConsumerContext context) {
         this.connection = connection;
         client = window.client();
@@ -83,7 +82,7 @@ final class ClientSubscriptions {
     }
 
     /** One topic of a SUBSCRIBE. Its outcome is null if it is granted. */
-    record Request(String topic, CompletableFuture<@Nullable Rejection> outcome) {}
+    public record Request(String topic, CompletableFuture<@Nullable Rejection> outcome) {}
 
     /**
      * Adds the allowed subscriptions, and auto-creates their queues. Once all are {@link #decided}, send the
@@ -91,7 +90,7 @@ final class ClientSubscriptions {
      *
      * @param identifier the Subscription Identifier; 0 if there is none
      */
-    List<Request> subscribe(List<MqttTopicSubscription> topics, int identifier) {
+    public List<Request> subscribe(List<MqttTopicSubscription> topics, int identifier) {
         List<Request> requests = new ArrayList<>();
         for (MqttTopicSubscription asked : topics) {
             String topic = asked.topicFilter();
@@ -111,12 +110,12 @@ final class ClientSubscriptions {
     }
 
     /** Completes when all requests so far have an outcome. */
-    CompletableFuture<?> decided() {
+    public CompletableFuture<?> decided() {
         return decided;
     }
 
     /** Removes the rejected subscriptions. The SUBACK has the first reason, if the client wants problem information. */
-    MqttMessage suback(int packetId, List<Request> requests) {
+    public MqttMessage suback(int packetId, List<Request> requests) {
         List<Integer> codes = new ArrayList<>();
         String reason = null;
         for (Request request : requests) {
@@ -222,7 +221,7 @@ final class ClientSubscriptions {
     }
 
     /** Applies the changes of the subscriptions. The first messages may arrive immediately. */
-    void updateConsumers() {
+    public void updateConsumers() {
         Map<Resolved, QueueSubscription> unused = new LinkedHashMap<>();
         consumers.forEach(consumer -> unused.put(consumer.resolved(), consumer));
         Map<Resolved, QueueSubscription> wanted = new LinkedHashMap<>();
@@ -304,7 +303,7 @@ final class ClientSubscriptions {
     }
 
     /** Restores the subscriptions of a session. Its client will not subscribe again, so a plain filter always stays. */
-    void restore(Map<String, Options> ofSession) {
+    public void restore(Map<String, Options> ofSession) {
         ofSession.forEach((topic, options) -> {
             Rejection rejection = subscribe(topic, options);
             if (rejection != null && Resolution.isPlain(topic)) {
@@ -323,7 +322,7 @@ final class ClientSubscriptions {
     }
 
     /** Applies changed rules. Returns false if they deny a subscription. */
-    boolean authorize() {
+    public boolean authorize() {
         for (QueueSubscription subscription : consumers) {
             Set<QueueTopic.Scope> scopes = scopesOf(subscription.resolved());
             // A change of the queue alone only silences a subscription.
@@ -335,7 +334,7 @@ final class ClientSubscriptions {
     }
 
     /** Resolves the plain filters again, after a change of the queues or the rules. */
-    void resolveAgain(List<MessageQueueSettings> queues) {
+    public void resolveAgain(List<MessageQueueSettings> queues) {
         boolean changed = false;
         for (Map.Entry<String, Subscribed> entry : subscriptions.entrySet()) {
             Subscribed known = entry.getValue();
@@ -370,7 +369,7 @@ final class ClientSubscriptions {
     }
 
     /** Removes the subscriptions with these topics, and returns the UNSUBACK. */
-    MqttMessage unsubscribe(int packetId, List<String> topics) {
+    public MqttMessage unsubscribe(int packetId, List<String> topics) {
         MqttMessageBuilders.UnsubAckBuilder unsuback =
                 MqttMessageBuilders.unsubAck().packetId(packetId);
         for (String topic : topics) {
@@ -382,7 +381,7 @@ final class ClientSubscriptions {
     }
 
     /** A device handles its commands in order, so the close counts as a failure only of the oldest one. */
-    void endAll(CloseCause cause) {
+    public void endAll(CloseCause cause) {
         List<QueueSubscription> busy = window.awaitingAcknowledgements();
         Optional<QueueSubscription> oldest =
                 busy.stream().filter(this::readsAsDevice).findFirst();
@@ -396,7 +395,7 @@ final class ClientSubscriptions {
     }
 
     /** Whether the client reads a queue with {@code consumers = devices}. */
-    boolean isDevice() {
+    public boolean isDevice() {
         return consumers.stream().anyMatch(this::readsAsDevice);
     }
 

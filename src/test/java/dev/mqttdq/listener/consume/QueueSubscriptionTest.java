@@ -1,9 +1,9 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;

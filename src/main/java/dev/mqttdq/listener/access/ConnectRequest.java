@@ -1,7 +1,5 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.access;
 
-import dev.mqttdq.listener.access.Limits;
-import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.PublishProperties;
@@ -18,49 +16,48 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The content of a client's CONNECT (MQTT 5.0 section 3.1). Do not retain it, because it holds the password. */
-final class ConnectRequest {
+public final class ConnectRequest {
 
     private static final int DEFAULT_RECEIVE_MAXIMUM = 65_535;
 
     private final MqttConnectVariableHeader header;
     private final MqttConnectPayload payload;
 
-    ConnectRequest(MqttConnectMessage connect) {
+    public ConnectRequest(MqttConnectMessage connect) {
         header = connect.variableHeader();
         payload = connect.payload();
     }
 
-    boolean mqtt5() {
+    public boolean mqtt5() {
         return header.version() == MqttVersion.MQTT_5.protocolLevel();
     }
 
     /** Empty if the client asks for an assigned ID. */
-    String clientId() {
+    public String clientId() {
         return payload.clientIdentifier();
     }
 
     /**
      * Null for an anonymous client. A password without a user name counts as that of an unknown user, and always fails.
      */
-    @Nullable
-    String username() {
+    public @Nullable String username() {
         if (header.hasUserName()) {
             return payload.userName();
         }
         return header.hasPassword() ? "" : null;
     }
 
-    String password() {
+    public String password() {
         return header.hasPassword() ? new String(payload.passwordInBytes(), StandardCharsets.UTF_8) : "";
     }
 
     /** Returns the client's limit in bytes. */
-    long maximumPacketSize() {
+    public long maximumPacketSize() {
         return Integer.toUnsignedLong(number(MqttProperties.MAXIMUM_PACKET_SIZE, -1));
     }
 
     /** Request Problem Information. */
-    boolean wantsReasons() {
+    public boolean wantsReasons() {
         return number(MqttProperties.REQUEST_PROBLEM_INFORMATION, 1) != 0;
     }
 
@@ -68,14 +65,14 @@ final class ConnectRequest {
         return header.properties().getProperty(property) instanceof IntegerProperty number ? number.value() : otherwise;
     }
 
-    boolean wantsSession() {
+    public boolean wantsSession() {
         return !header.isCleanSession();
     }
 
     /**
      * The session expiry interval. Before MQTT 5 a client cannot set it, and a persistent session requests the maximum.
      */
-    Duration sessionExpiry(Duration most) {
+    public Duration sessionExpiry(Duration most) {
         long asked = 0;
         if (mqtt5()) {
             asked = Integer.toUnsignedLong(number(MqttProperties.SESSION_EXPIRY_INTERVAL, 0));
@@ -86,8 +83,7 @@ final class ConnectRequest {
     }
 
     /** The will message, published if the connection closes without DISCONNECT; null if there is none. */
-    @Nullable
-    InboundPublish will() {
+    public @Nullable InboundPublish will() {
         if (!header.isWillFlag()) {
             return null;
         }
@@ -104,7 +100,7 @@ final class ConnectRequest {
     }
 
     /** The Will Delay Interval, during which the client may reconnect. */
-    Duration willDelay() {
+    public Duration willDelay() {
         if (payload.willProperties().getProperty(MqttProperties.WILL_DELAY_INTERVAL) instanceof IntegerProperty delay) {
             return Duration.ofSeconds(Integer.toUnsignedLong(delay.value()));
         }
@@ -112,7 +108,7 @@ final class ConnectRequest {
     }
 
     /** Validates the request before authentication. Retained messages may be unavailable altogether. */
-    Optional<Refusal> problem(Limits limits, boolean retains) {
+    public Optional<Refusal> problem(Limits limits, boolean retains) {
         if (maximumPacketSize() == 0 || number(MqttProperties.RECEIVE_MAXIMUM, 1) == 0) {
             return Optional.of(Refusal.PROTOCOL_ERROR);
         }
@@ -146,17 +142,17 @@ final class ConnectRequest {
     }
 
     /** The client's Receive Maximum, or the default of MQTT 5 if it sent none (3.1.2.11.3). */
-    int window() {
+    public int window() {
         return mqtt5() ? number(MqttProperties.RECEIVE_MAXIMUM, DEFAULT_RECEIVE_MAXIMUM) : DEFAULT_RECEIVE_MAXIMUM;
     }
 
     /** The requested keep-alive in seconds; 0 disables it. */
-    int keepAlive() {
+    public int keepAlive() {
         return header.keepAliveTimeSeconds();
     }
 
     /** The keep-alive that the server enforces, in seconds; 0 disables it. */
-    int keepAlive(Limits limits) {
+    public int keepAlive(Limits limits) {
         int longest = (int) limits.keepAlive().toSeconds();
         // Before MQTT 5, a server cannot override the keep-alive.
         return mqtt5() && (keepAlive() == 0 || keepAlive() > longest) ? longest : keepAlive();

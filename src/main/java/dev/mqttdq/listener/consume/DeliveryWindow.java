@@ -1,8 +1,8 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
-import dev.mqttdq.listener.QueueSubscription.Options;
 import dev.mqttdq.listener.access.ClientName;
-import dev.mqttdq.listener.consume.AckTimer;
+import dev.mqttdq.listener.access.ConnectRequest;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Queues send on their own loops. Acknowledgements arrive on the connection's event loop, and subscriptions are
  * called only there. The messages of one queue arrive in order.
  */
-final class DeliveryWindow implements ReadAhead.Deliveries {
+public final class DeliveryWindow implements ReadAhead.Deliveries {
 
     /** The number of available packet identifiers (MQTT 5.0 section 2.2.1). */
     static final int LARGEST = 65_535;
@@ -85,7 +85,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     private @Nullable Runnable onInflight;
 
     /** @param unacknowledged the packet IDs in flight at the session's last disconnect, by message ID */
-    DeliveryWindow(
+    public DeliveryWindow(
             ConsumerConnection connection,
             Channel channel,
             ConnectRequest request,
@@ -204,7 +204,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Handles a PUBACK; an unknown packet identifier is ignored. */
-    void acknowledged(int packetId, int reasonCode) {
+    public void acknowledged(int packetId, int reasonCode) {
         InFlight message;
         synchronized (this) {
             message = inflight.remove(packetId);
@@ -222,7 +222,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Notifies blocked subscriptions that capacity may be free. */
-    void wake() {
+    public void wake() {
         List<Runnable> woken;
         synchronized (this) {
             woken = List.copyOf(waiting.values());
@@ -237,7 +237,7 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** See {@link AckTimer.Connection#pendingDeliveries}. */
-    synchronized List<AckTimer.Pending> pendingDeliveries() {
+    public synchronized List<AckTimer.Pending> pendingDeliveries() {
         timing = !closed && !inflight.isEmpty();
         if (!timing) {
             return List.of();
@@ -287,12 +287,12 @@ final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /** Sends nothing more, but still passes acknowledgements on. */
-    synchronized void stopSending() {
+    public synchronized void stopSending() {
         closed = true;
     }
 
     /** Sends nothing more. Returns the packet IDs of the unacknowledged messages, by message ID. */
-    synchronized Map<String, Integer> close() {
+    public synchronized Map<String, Integer> close() {
         closed = true;
         packetIds.retire(inflight.keySet());
         Map<String, Integer> unacknowledged = new HashMap<>();

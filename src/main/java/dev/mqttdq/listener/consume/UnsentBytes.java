@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Set;
  * so a few slow clients with large messages do not block the others. Blocked callers are notified when capacity is free
  * again. Thread-safe; callbacks run without the lock.
  */
-final class UnsentBytes {
+public final class UnsentBytes {
 
     /** The size of the message that each client may always buffer. */
     static final int SMALL = 16 * 1024;
@@ -18,7 +18,7 @@ final class UnsentBytes {
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private long used;
 
-    UnsentBytes(long limit) {
+    public UnsentBytes(long limit) {
         this.limit = limit;
     }
 

@@ -1,7 +1,6 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.listener.consume.Resolution;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * A client's consumer at one queue. Messages are offered on the queue's loop; everything else happens on the event loop
  * of the client's connection. Also builds the PUBLISH packets (MQTT 5.0 section 3.3).
  */
-final class QueueSubscription implements Subscriber {
+public final class QueueSubscription implements Subscriber {
 
     /** The number of deliveries to any consumer, including this one; present only on redeliveries. */
     static final String DELIVERIES = "mqtt-dq-deliveries";
@@ -69,7 +68,7 @@ final class QueueSubscription implements Subscriber {
      * @param retainAsPublished whether the retain flag is delivered as it was published
      * @param noLocal whether the client's own messages are left to other consumers
      */
-    record Options(List<Integer> identifiers, boolean retainAsPublished, boolean noLocal) {
+    public record Options(List<Integer> identifiers, boolean retainAsPublished, boolean noLocal) {
 
         /** @param identifier 0 if there is none */
         Options(int identifier, boolean retainAsPublished, boolean noLocal) {

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.Limits;
@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  *
  * @param loop the listener's thread
  */
-record ConsumerContext(
+public record ConsumerContext(
         QueueSubscriptions subscriptions,
         Supplier<Access> access,
         UnsentBytes unsent,

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,11 +7,12 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.ingress.direct.ClientProblems;
-import dev.mqttdq.listener.QueueSubscription.Options;
+import dev.mqttdq.listener.FakeQueues;
 import dev.mqttdq.listener.access.Access;
 import dev.mqttdq.listener.access.ClientName;
+import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
-import dev.mqttdq.listener.consume.Resolution;
+import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.message.MessageProperties;

@@ -1,4 +1,4 @@
-package dev.mqttdq.listener;
+package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  * another message. So an ID that was in flight at a disconnect is retired, and each run of the service has its own
  * range of IDs. Thread-safe.
  */
-final class PacketIds {
+public final class PacketIds {
 
     static final int RANGES = 16;
-    static final int RANGE_SIZE = DeliveryWindow.LARGEST / RANGES;
+    public static final int RANGE_SIZE = DeliveryWindow.LARGEST / RANGES;
 
     private static final Logger log = LoggerFactory.getLogger(PacketIds.class);
     private static final String KEY = "listener.properties";
@@ -51,13 +51,13 @@ final class PacketIds {
     private int span = RANGE_SIZE;
 
     /** @param position where to start in the range; random, because instances of a cluster may have the same range */
-    PacketIds(int range, int position) {
+    public PacketIds(int range, int position) {
         firstId = range * RANGE_SIZE + 1;
         this.position = position;
     }
 
     /** Returns the range after that of the last run, and stores it. Blocks. */
-    static int nextRange(Catalog catalog, RandomGenerator random) {
+    public static int nextRange(Catalog catalog, RandomGenerator random) {
         // Releases without ranges count from 1.
         int range = 1 + random.nextInt(RANGES - 1);
         try {
