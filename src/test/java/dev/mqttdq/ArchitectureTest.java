@@ -171,6 +171,13 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching(".*[.](CloseDiagnosis|Warning|SupervisedConnection)")),
+        CONSUMERS_USE_NOTHING_OF_THE_LISTENERS_ROOT(root -> noClasses()
+                .that()
+                .resideInAPackage(root + ".listener.consume..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(root + ".listener")),
+        NO_CLASS_CYCLE_OF_THE_LISTENER_EXCEEDS_SIX(root -> ClassCycles.haveAtMost(6, root + ".listener..")),
         NOBODY_IMPORTS_THE_API(root -> onlyIn(root + ".api..", root + ".api..")),
         NOBODY_IMPORTS_THE_ROOT(root -> onlyIn(root, root)),
         ONLY_THE_DISK_ENGINE_KNOWS_H2(root -> onlyIn(root + ".store.disk..", "org.h2..")),
