@@ -1,6 +1,5 @@
 package dev.mqttdq.config;
 
-import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Setting.Form;
 import dev.mqttdq.config.binding.SettingType;
@@ -340,7 +339,7 @@ final class ConfigurationDocuments {
         property.put("type", type);
         property.put("description", description.replace("`", ""));
         if (!defaultText.isEmpty()) {
-            property.put("defaultValue", EffectiveConfiguration.asNumberOrBoolean(defaultText));
+            property.put("defaultValue", SettingType.asNumberOrBoolean(defaultText));
         }
         return property;
     }
@@ -478,7 +477,7 @@ final class ConfigurationDocuments {
         if (setting.byDefault().contains("<name>")) {
             schema.put("examples", List.of(setting.byDefault()));
         } else if (!setting.byDefault().isEmpty()) {
-            schema.put("default", EffectiveConfiguration.asNumberOrBoolean(setting.byDefault()));
+            schema.put("default", SettingType.asNumberOrBoolean(setting.byDefault()));
         }
         return schema;
     }
@@ -494,7 +493,7 @@ final class ConfigurationDocuments {
     private static List<Object> choices(SettingType type) {
         List<Object> choices = new ArrayList<>(type.choices());
         type.choices().stream()
-                .map(EffectiveConfiguration::asNumberOrBoolean)
+                .map(SettingType::asNumberOrBoolean)
                 .filter(choice -> !(choice instanceof String))
                 .forEach(choices::add);
         return choices;

@@ -7,15 +7,9 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
-import dev.mqttdq.config.settings.ProxyAddress;
-import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
-import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.message.TopicFilters;
-import dev.mqttdq.message.TopicPrefix;
-import dev.mqttdq.message.TopicTemplate;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -137,9 +131,12 @@ public final class EffectiveConfiguration {
                 Object written = written(setting, value, place);
                 // The local broker is always configured, so its advanced settings are always shown.
                 boolean isQuiet = setting.quiet() && !place.startsWith("local.");
-                boolean isShown = implied != null && V2Defaults.covers(setting)
-                        ? !implied.contains(place)
-                        : !isQuiet || !isDefault(setting, value, written);
+                boolean isShown;
+                if (implied != null && setting.hasV2Default()) {
+                    isShown = !implied.contains(place);
+                } else {
+                    isShown = !isQuiet || !isDefault(setting, value, written);
+                }
                 if (isShown) {
                     SettingsTree.put(tree, key, written);
                 }
@@ -150,9 +147,10 @@ public final class EffectiveConfiguration {
 
     /** A duration is shown in milliseconds, whatever unit its default has. */
     private static boolean isDefault(Setting setting, Object value, Object written) {
-        return value instanceof Duration && !setting.byDefault().isEmpty()
-                ? value.equals(Objects.requireNonNull(setting.type()).parser().apply(setting.byDefault()))
-                : written.toString().equals(setting.byDefault());
+        if (value instanceof Duration && !setting.byDefault().isEmpty()) {
+            return value.equals(Objects.requireNonNull(setting.type()).parse(setting.byDefault()));
+        }
+        return written.toString().equals(setting.byDefault());
     }
 
     private Object written(Setting setting, Object value, String key) {
@@ -179,7 +177,7 @@ public final class EffectiveConfiguration {
         }
         Object template = templates.get(key);
         if (template != null) {
-            return plain(setting, template);
+            return masked(setting, template);
         }
         if (value instanceof Path path && path.endsWith(Secret.MASK) && !variables.containsKey(key)) {
             return Secret.MASK;
@@ -191,66 +189,22 @@ public final class EffectiveConfiguration {
     }
 
     private static Object plain(Setting setting, Object value) {
-        if (value instanceof Duration duration) {
-            if (duration.isNegative()) {
-                return SettingType.AUTO;
-            }
-            return setting.key().endsWith("_s") ? duration.toSeconds() : duration.toMillis();
+        boolean isFreeText = value instanceof String
+                || (value instanceof List<?> several && several.stream().allMatch(String.class::isInstance));
+        if (isFreeText) {
+            return masked(setting, value);
         }
-        if (value instanceof Number number
-                && number.longValue() == 0
-                && Objects.requireNonNull(setting.type()).acceptsAuto()) {
-            return SettingType.AUTO;
-        }
-        if (value instanceof Double rate) {
-            // A whole rate stays an integer in JSON.
-            return rate % 1 == 0 ? (Object) rate.intValue() : rate;
-        }
-        if (value instanceof Long size) {
-
-            boolean isLimit = setting.byDefault().equals(SettingType.INFINITY);
-            return !isLimit ? ByteSize.format(size) : size == Long.MAX_VALUE ? SettingType.INFINITY : size;
-        }
-        if (value instanceof String text) {
-            return setting.component().getDeclaringRecord() == AccessSettings.class
-                    ? SecretText.maskedPath(text)
-                    : SecretText.masked(text);
-        }
-        if (value instanceof List<?> several) {
-            return several.stream().map(one -> plain(setting, one)).toList();
-        }
-        if (value instanceof BrokerSettings broker) {
-            return broker.name();
-        }
-        if (value instanceof ServerAddress address) {
-            return address.written();
-        }
-        if (value instanceof ProxyAddress proxy) {
-            return proxy.written();
-        }
-        if (value instanceof TopicFilter filter) {
-            return filter.value();
-        }
-        if (value instanceof TopicFilters filters) {
-            List<String> all = filters.all().stream().map(TopicFilter::value).toList();
-            return all.size() == 1 ? all.get(0) : all;
-        }
-        if (value instanceof TopicPrefix prefix) {
-            return prefix.value();
-        }
-        if (value instanceof TopicTemplate template) {
-            return template.value();
-        }
-        boolean isChoice = Objects.requireNonNull(setting.type()).kind() == SettingType.Kind.CHOICE;
-        return isChoice
-                ? asNumberOrBoolean(SettingType.label(value))
-                : value instanceof Boolean || value instanceof Integer ? value : value.toString();
+        return Objects.requireNonNull(setting.type()).format(value);
     }
 
-    /** The JSON value that a string stands for. */
-    public static Object asNumberOrBoolean(String text) {
-        return text.matches("-?\\d{1,9}")
-                ? Integer.valueOf(text)
-                : text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : text;
+    /** Masks the secrets in a text, or in each text of a list. */
+    private static Object masked(Setting setting, Object written) {
+        if (written instanceof List<?> several) {
+            return several.stream().map(one -> masked(setting, one)).toList();
+        }
+        if (setting.component().getDeclaringRecord() == AccessSettings.class) {
+            return SecretText.maskedPath(written.toString());
+        }
+        return SecretText.masked(written.toString());
     }
 }

@@ -98,4 +98,13 @@ final class RefusalCause {
         String repaired = fault.matcher(text).replaceAll("");
         return !repaired.equals(text) && type.accepts(repaired);
     }
+
+    /** The likely cause of a missing required value, as the end of a message; empty if there is none. */
+    static String hintForMissing(String key) {
+        if (key.matches(".*\\.(filter_topic|topic_filter)")) {
+            // A bare # leaves the key without a value in YAML.
+            return "; put a # in quotes, or it starts a comment";
+        }
+        return key.endsWith(".remote") ? "; name one of the remotes, or write remote = local for the local broker" : "";
+    }
 }

@@ -64,11 +64,10 @@ public record Setting(
         String byDefault = written == null ? "" : String.join(",", written.value());
         AnnotatedType type = component.getAnnotatedType();
         boolean nullable = type.isAnnotationPresent(Nullable.class);
-        // A bridge refers to its brokers by name.
-        SettingType value =
-                component.getDeclaringRecord() == BridgeSettings.class && component.getType() == BrokerSettings.class
-                        ? SettingType.TEXT
-                        : SettingType.of(component.getGenericType(), constructed, key, byDefault);
+        SettingType value = SettingType.BROKER_NAME;
+        if (!refersToBroker(component)) {
+            value = SettingType.of(component.getGenericType(), constructed, key, byDefault);
+        }
         Form form = Form.VALUE;
         Settings<?> below = null;
         Pattern names = null;
@@ -118,6 +117,15 @@ public record Setting(
         return way.get(way.size() - 1);
     }
 
+    /** Whether it is written as the name of a broker, and bound to that broker's settings. */
+    boolean refersToBroker() {
+        return refersToBroker(component());
+    }
+
+    private static boolean refersToBroker(RecordComponent component) {
+        return component.getDeclaringRecord() == BridgeSettings.class && component.getType() == BrokerSettings.class;
+    }
+
     public boolean hasItems() {
         return form == Form.ITEMS || form == Form.LIST;
     }
@@ -130,18 +138,20 @@ public record Setting(
 
     /** Whether {@code defaults = v2} can replace the annotated default. */
     public boolean hasV2Default() {
-        return V2Defaults.covers(this);
+        return DerivedDefaults.hasV2Default(this);
     }
 
     /** Whether a record has a value for it other than the annotated default. */
     public boolean differsFromDefault(Object record) {
         Object value = value(record);
-        return value != null
-                && ((nullable && byDefault.isEmpty())
-                        || !value.equals(Objects.requireNonNull(type)
-                                .parser()
-                                .apply(byDefault.replace(
-                                        "<name>", record instanceof BridgeSettings bridge ? bridge.name() : ""))));
+        if (value == null) {
+            return false;
+        }
+        if (nullable && byDefault.isEmpty()) {
+            return true;
+        }
+        String name = record instanceof BridgeSettings bridge ? bridge.name() : "";
+        return !value.equals(Objects.requireNonNull(type).parse(byDefault.replace("<name>", name)));
     }
 
     /** Returns this setting's value in a record; null if it is unset or its group is absent. */

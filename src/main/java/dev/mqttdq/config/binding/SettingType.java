@@ -2,12 +2,14 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.settings.BridgeSettings.QosRule;
 import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
+import dev.mqttdq.config.value.Syntax;
 import dev.mqttdq.config.value.TimeSyntax;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.key.KeyExpression;
@@ -31,7 +33,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
@@ -50,6 +51,7 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
  * @param choices all values; empty if there are too many to list
  * @param parser converts the raw value from a file or a property source (text, number, boolean or list), or throws an
  *     {@link IllegalArgumentException} that states the requirement
+ * @param formatter converts a bound value to the text, number, boolean or list that parses to it
  */
 public record SettingType(
         Kind kind,
@@ -57,7 +59,8 @@ public record SettingType(
         @Nullable Long min,
         @Nullable Long max,
         List<String> choices,
-        Function<Object, Object> parser) {
+        Function<Object, Object> parser,
+        Function<Object, Object> formatter) {
 
     static final String AUTO = "auto";
 
@@ -68,15 +71,22 @@ public record SettingType(
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", raw -> {
-        String text = Spellings.word(raw, List.of());
-        return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : refuse("must be true or false");
-    });
+                String text = Spellings.word(raw, List.of());
+                return text.equals("true") || text.equals("false")
+                        ? Boolean.valueOf(text)
+                        : refuse("must be true or false");
+            })
+            .formattedBy(Boolean.class, flag -> flag);
 
     static final SettingType TEXT = text("must be text", SettingType::mqttText);
 
+    /** The name by which a bridge refers to a broker. */
+    static final SettingType BROKER_NAME = TEXT.formattedBy(BrokerSettings.class, BrokerSettings::name);
+
     private static final Map<Type, SettingType> TEXTS = Map.of(
             ProxyAddress.class,
-            text("must be http://[user:password@]host:port or socks5://…", ProxyAddress::parse),
+            text("must be http://[user:password@]host:port or socks5://…", ProxyAddress::parse)
+                    .formattedBy(ProxyAddress.class, ProxyAddress::written),
             String.class,
             TEXT,
             Secret.class,
@@ -84,17 +94,20 @@ public record SettingType(
             Path.class,
             text("must be a path", SettingType::path),
             ServerAddress.class,
-            text("must be text", ServerAddress::parse),
+            text("must be text", ServerAddress::parse).formattedBy(ServerAddress.class, ServerAddress::written),
             KeyExpression.class,
             text("must be a key expression", SettingType::keyExpression),
             TopicFilter.class,
-            text("must be a topic filter", TopicFilter::new),
+            text("must be a topic filter", TopicFilter::new).formattedBy(TopicFilter.class, TopicFilter::value),
             TopicFilters.class,
-            new SettingType(Kind.TEXTS, "must be a topic filter, or a list of them", SettingType::filters),
+            new SettingType(Kind.TEXTS, "must be a topic filter, or a list of them", SettingType::filters)
+                    .formattedBy(TopicFilters.class, SettingType::formatFilters),
             TopicPrefix.class,
-            text("must be whole topic levels, such as site/+/", TopicPrefix::new),
+            text("must be whole topic levels, such as site/+/", TopicPrefix::new)
+                    .formattedBy(TopicPrefix.class, TopicPrefix::value),
             TopicTemplate.class,
-            text("must be a topic, optionally containing ${topic}", SettingType::template));
+            text("must be a topic, optionally containing ${topic}", SettingType::template)
+                    .formattedBy(TopicTemplate.class, TopicTemplate::value));
 
     private static final java.util.regex.Pattern OTHER_PLACEHOLDER = java.util.regex.Pattern.compile("\\$\\{[^}]*}");
 
@@ -119,7 +132,21 @@ public record SettingType(
     }
 
     private SettingType(Kind kind, String allowed, Function<Object, Object> parser) {
-        this(kind, allowed, null, null, List.of(), parser);
+        this(kind, allowed, null, null, List.of(), parser, Object::toString);
+    }
+
+    /** @throws IllegalArgumentException that states the requirement */
+    Object parse(Object raw) {
+        return parser.apply(raw);
+    }
+
+    /** The inverse of {@link #parse}, except that a secret is masked. */
+    Object format(Object value) {
+        return formatter.apply(value);
+    }
+
+    private <T> SettingType formattedBy(Class<T> type, Function<T, Object> format) {
+        return new SettingType(kind, allowed, min, max, choices, parser, value -> format.apply(type.cast(value)));
     }
 
     /** Whether a value may name an environment variable. */
@@ -141,8 +168,8 @@ public record SettingType(
 
     /** A placeholder for a rejected value, so that validation can continue. */
     Object standIn() {
-        List<String> simplest =
-                choices.isEmpty() ? List.of("", "1", "true", Secret.MASK, "1/", "http://1:1", "a:1") : choices;
+        List<String> candidates = List.of("", "1", "true", Secret.MASK, "1/", "http://1:1", "a:1");
+        List<String> simplest = choices.isEmpty() ? candidates : choices;
         for (String simple : simplest) {
             try {
                 return parser.apply(simple);
@@ -161,6 +188,14 @@ public record SettingType(
     }
 
     private static @Nullable SettingType plain(Type type, AnnotatedElement constraints, String key, String byDefault) {
+        Syntax syntax = constraints.getAnnotation(Syntax.class);
+        if (syntax != null) {
+            return switch (syntax.value()) {
+                case SERVER_NAME -> text("must be a host name, or \"disable\"", SettingType::serverName);
+                case BROKER_NAMES ->
+                    list("must be a list of remotes, or local", true, SettingType::mqttText, Object::toString);
+            };
+        }
         if (type == boolean.class) {
             return BOOLEAN;
         }
@@ -177,15 +212,8 @@ public record SettingType(
         if (type == long.class) {
             return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));
         }
-        if (type == Duration.class && constraints.isAnnotationPresent(Auto.class)) {
-            return duration(constraints).orAuto(Duration.ofMillis(-1));
-        }
         if (type == Duration.class) {
-            return key.endsWith("_s")
-                    ? number(constraints, " (seconds)", Duration::ofSeconds)
-                    : key.endsWith("_ms")
-                            ? number(constraints, " (milliseconds)", Duration::ofMillis)
-                            : duration(constraints);
+            return time(constraints, key);
         }
         if (type == QosRule.class) {
             return choice(Stream.concat(
@@ -193,23 +221,45 @@ public record SettingType(
                     Stream.of(Qos.values()).map(QosRule::new)));
         }
         if (type instanceof ParameterizedType several && several.getRawType() == List.class) {
-            return several.getActualTypeArguments()[0] == ServerAddress.class
-                    ? list("must be a list of host:port", true, SettingType::peer)
-                    : key.equals("at")
-                            ? list("must be a list of remotes, or local", true, SettingType::mqttText)
-                            : several.getActualTypeArguments()[0] == String.class
-                                    ? list(
-                                            "must be a list of topic filters",
-                                            constraints.isAnnotationPresent(DefaultValue.class),
-                                            text -> new TopicFilter(text).value())
-                                    : null;
+            return listOf(several.getActualTypeArguments()[0], constraints);
         }
         if (type instanceof Class<?> words && words.isEnum()) {
             return choice(Stream.of(words.getEnumConstants()));
         }
-        return key.equals("sni")
-                ? text("must be a host name, or \"disable\"", SettingType::serverName)
-                : TEXTS.get(type);
+        return TEXTS.get(type);
+    }
+
+    /** A duration, in the unit that the suffix of its key names. */
+    private static SettingType time(AnnotatedElement constraints, String key) {
+        boolean inSeconds = key.endsWith("_s");
+        Function<Duration, Object> format = inSeconds ? Duration::toSeconds : Duration::toMillis;
+        if (constraints.isAnnotationPresent(Auto.class)) {
+            return duration(constraints).formattedBy(Duration.class, format).orAuto(Duration.ofMillis(-1));
+        }
+        if (inSeconds) {
+            return number(constraints, " (seconds)", Duration::ofSeconds).formattedBy(Duration.class, format);
+        }
+        if (key.endsWith("_ms")) {
+            return number(constraints, " (milliseconds)", Duration::ofMillis).formattedBy(Duration.class, format);
+        }
+        return duration(constraints).formattedBy(Duration.class, format);
+    }
+
+    /** Null if the elements are not single values. */
+    private static @Nullable SettingType listOf(Type element, AnnotatedElement constraints) {
+        if (element == ServerAddress.class) {
+            return list(
+                    "must be a list of host:port", true, SettingType::peer, peer -> ((ServerAddress) peer).written());
+        }
+        if (element == String.class) {
+            boolean mayBeEmpty = constraints.isAnnotationPresent(DefaultValue.class);
+            return list(
+                    "must be a list of topic filters",
+                    mayBeEmpty,
+                    text -> new TopicFilter(text).value(),
+                    Object::toString);
+        }
+        return null;
     }
 
     private SettingType only(Type type, Pattern pattern) {
@@ -218,11 +268,13 @@ public record SettingType(
         List<String> left = choices.stream().filter(regexp.asMatchPredicate()).toList();
         String message = kind == Kind.CHOICE ? "must be " + sentence(left) : pattern.message();
         // A filter's constraint only says what is forbidden, so keep the general description.
-        return new SettingType(kind, type == TopicFilter.class ? allowed : message, min, max, left, raw -> {
+        String described = type == TopicFilter.class ? allowed : message;
+        Function<Object, Object> restricted = raw -> {
             String text = kind == Kind.CHOICE ? Spellings.word(raw, choices) : raw.toString();
             Object value = kind == Kind.CHOICE && !left.contains(text) ? refuse(message) : parser.apply(raw);
             return regexp.matcher(text).matches() ? value : refuse(message);
-        });
+        };
+        return new SettingType(kind, described, min, max, left, restricted, formatter);
     }
 
     private static Object refuse(String allowed) {
@@ -231,13 +283,15 @@ public record SettingType(
 
     private SettingType orAuto(Object auto) {
         String either = allowed + ", or " + AUTO;
-        return new SettingType(kind, either, min, max, List.of(AUTO), raw -> {
+        Function<Object, Object> parse = raw -> {
             try {
                 return raw.toString().equalsIgnoreCase(AUTO) ? auto : parser.apply(raw);
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(either, e);
             }
-        });
+        };
+        return new SettingType(
+                kind, either, min, max, List.of(AUTO), parse, value -> value.equals(auto) ? AUTO : format(value));
     }
 
     public boolean acceptsAuto() {
@@ -250,22 +304,31 @@ public record SettingType(
         long max = limit == null ? Integer.MAX_VALUE : limit.value();
         String range = limit == null ? "of at least " + min : "from " + min + " to " + max;
         String allowed = "must be an integer " + range + unit;
-        return new SettingType(Kind.INTEGER, allowed, min, max, List.of(), raw -> {
+        Function<Object, Object> parse = raw -> {
             String text = raw.toString();
             long number = text.matches("-?\\d{1,18}") ? Long.parseLong(text) : inUnits(text, parser.apply(1));
             return number < min || number > max ? refuse(allowed) : parser.apply(number);
-        });
+        };
+        return new SettingType(Kind.INTEGER, allowed, min, max, List.of(), parse, number -> number);
     }
 
     /** The lower limit keeps the interval between two messages below three hours. */
     private static SettingType rate() {
         String allowed = "must be 0, or a number of at least 0.0001 with a decimal point, such as 0.5 or 100";
-        return new SettingType(Kind.RATE, allowed, 0L, (long) Integer.MAX_VALUE, List.of(), raw -> {
+        Function<Object, Object> parse = raw -> {
             String text = raw.toString();
             // The exponent is how Java prints a small number from a file.
             double rate = text.matches("(\\d{1,10}|\\d{0,10}\\.\\d{1,20})(E-?\\d)?") ? Double.parseDouble(text) : -1;
             return rate == 0 || (rate >= 0.0001 && rate <= Integer.MAX_VALUE) ? (Object) rate : refuse(allowed);
-        });
+        };
+        return new SettingType(
+                Kind.RATE, allowed, 0L, (long) Integer.MAX_VALUE, List.of(), parse, SettingType::formatRate);
+    }
+
+    /** A whole rate stays an integer in JSON. */
+    private static Object formatRate(Object value) {
+        Double rate = (Double) value;
+        return rate % 1 == 0 ? (Object) rate.intValue() : rate;
     }
 
     /** A duration as a whole number of the setting's unit, or a value below every minimum. */
@@ -297,17 +360,25 @@ public record SettingType(
     private static SettingType size(boolean mayBeInfinite, boolean isCount, boolean mayBeNothing) {
         String size = isCount ? "an integer of at least 1" : "a size: bytes, or a number with KB, MB or GB";
         String allowed = "must be " + (mayBeInfinite ? "infinity or " : "") + (mayBeNothing ? "0 or " : "") + size;
-        return new SettingType(Kind.SIZE, allowed, raw -> {
+        Function<Object, Object> parse = raw -> {
             String text = raw.toString().strip();
-            return mayBeNothing && text.equals("0")
-                    ? 0L
-                    : mayBeInfinite && text.equals(INFINITY)
-                            ? Long.MAX_VALUE
-                            : Optional.of(text)
-                                    .filter(digits -> !isCount || digits.matches("\\d+"))
-                                    .flatMap(ByteSize::parse)
-                                    .orElseThrow(() -> new IllegalArgumentException(allowed));
-        });
+            if (mayBeNothing && text.equals("0")) {
+                return 0L;
+            }
+            if (mayBeInfinite && text.equals(INFINITY)) {
+                return Long.MAX_VALUE;
+            }
+            if (isCount && !text.matches("\\d+")) {
+                return refuse(allowed);
+            }
+            return ByteSize.parse(text).orElseThrow(() -> new IllegalArgumentException(allowed));
+        };
+        Function<Long, Object> format = mayBeInfinite ? SettingType::formatLimit : ByteSize::format;
+        return new SettingType(Kind.SIZE, allowed, parse).formattedBy(Long.class, format);
+    }
+
+    private static Object formatLimit(Long limit) {
+        return limit == Long.MAX_VALUE ? INFINITY : limit;
     }
 
     /** A choice among these values, in display order. */
@@ -316,25 +387,37 @@ public record SettingType(
         values.forEach(value -> choices.put(label(value), value));
         List<String> labels = List.copyOf(choices.keySet());
         String allowed = "must be " + sentence(labels);
-        return new SettingType(Kind.CHOICE, allowed, null, null, labels, raw -> {
+        Function<Object, Object> parse = raw -> {
             Object chosen = choices.get(Spellings.word(raw, labels));
             return chosen == null ? refuse(allowed) : chosen;
-        });
+        };
+        return new SettingType(
+                Kind.CHOICE, allowed, null, null, labels, parse, value -> asNumberOrBoolean(label(value)));
+    }
+
+    /** The JSON value that a string stands for. */
+    public static Object asNumberOrBoolean(String text) {
+        if (text.matches("-?\\d{1,9}")) {
+            return Integer.valueOf(text);
+        }
+        return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : text;
     }
 
     /** The spelling of a choice in the configuration. */
     public static String label(Object value) {
         if (value instanceof QosRule rule) {
-            return rule.equals(QosRule.KEEP)
-                    ? "${qos}"
-                    : rule.equals(QosRule.AT_MOST_1) ? "at_most_1" : label(rule.lowest());
+            if (rule.equals(QosRule.KEEP)) {
+                return "${qos}";
+            }
+            return rule.equals(QosRule.AT_MOST_1) ? "at_most_1" : label(rule.lowest());
         }
         if (value instanceof MessageQueuesSettings.Switch onOff && onOff != MessageQueuesSettings.Switch.AUTO) {
             return Boolean.toString(onOff == MessageQueuesSettings.Switch.ON);
         }
-        return value instanceof Qos qos
-                ? Integer.toString(qos.value())
-                : value == RetainRule.KEEP ? "${retain}" : value.toString().toLowerCase(Locale.ROOT);
+        if (value instanceof Qos qos) {
+            return Integer.toString(qos.value());
+        }
+        return value == RetainRule.KEEP ? "${retain}" : value.toString().toLowerCase(Locale.ROOT);
     }
 
     private static String sentence(List<String> words) {
@@ -342,8 +425,9 @@ public record SettingType(
     }
 
     /** A list of values, written as a list or separated by commas. */
-    private static SettingType list(String allowed, boolean mayBeEmpty, Function<String, Object> parser) {
-        return new SettingType(Kind.LIST, allowed, raw -> {
+    private static SettingType list(
+            String allowed, boolean mayBeEmpty, Function<String, Object> parser, Function<Object, Object> formatter) {
+        Function<Object, Object> parse = raw -> {
             List<?> texts =
                     raw instanceof List<?> list ? list : List.of(textIn(raw).split(",", -1));
             if (texts.isEmpty() || texts.equals(List.of(""))) {
@@ -356,7 +440,10 @@ public record SettingType(
             } catch (IllegalArgumentException e) {
                 return refuse(allowed + "; each " + e.getMessage());
             }
-        });
+        };
+        Function<Object, Object> format =
+                values -> ((List<?>) values).stream().map(formatter).toList();
+        return new SettingType(Kind.LIST, allowed, null, null, List.of(), parse, format);
     }
 
     private static SettingType text(String allowed, Function<String, Object> parser) {
@@ -419,11 +506,16 @@ public record SettingType(
         if (!(raw instanceof List<?> several)) {
             return TopicFilters.of(textIn(raw));
         }
-        return several.isEmpty()
-                ? refuse("must not be empty")
-                : new TopicFilters(several.stream()
-                        .map(filter -> new TopicFilter(textIn(filter)))
-                        .toList());
+        if (several.isEmpty()) {
+            return refuse("must not be empty");
+        }
+        return new TopicFilters(
+                several.stream().map(filter -> new TopicFilter(textIn(filter))).toList());
+    }
+
+    private static Object formatFilters(TopicFilters filters) {
+        List<String> all = filters.all().stream().map(TopicFilter::value).toList();
+        return all.size() == 1 ? all.get(0) : all;
     }
 
     private static Object peer(String text) {

@@ -81,7 +81,7 @@ public final class Spellings {
                         SettingsTree.map(values),
                         defaults));
                 result.put(key, items);
-            } else if (defaults == Defaults.V2 && V2Defaults.covers(setting)) {
+            } else if (defaults == Defaults.V2 && setting.hasV2Default()) {
                 // Its annotated default does not apply, so writing or omitting that value is a change.
                 result.computeIfPresent(
                         key, (same, value) -> before != null && meanTheSame(setting, before, value) ? before : value);

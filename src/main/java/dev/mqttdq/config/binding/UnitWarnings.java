@@ -54,7 +54,7 @@ final class UnitWarnings {
     private static Optional<String> ofBareDuration(Setting setting, long number, Duration parsed) {
         Duration usual = setting.byDefault().isEmpty() || type(setting).acceptsAuto()
                 ? Duration.ZERO
-                : (Duration) type(setting).parser().apply(setting.byDefault());
+                : (Duration) type(setting).parse(setting.byDefault());
         if (setting.key().endsWith("_s")) {
             if (number % 1_000 == 0 && !usual.isZero() && parsed.compareTo(usual.multipliedBy(FAR_OFF)) >= 0) {
                 return Optional.of("is in seconds and is read as %s; add a unit such as ms or s"

@@ -5,6 +5,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.Qos;
@@ -13,6 +14,7 @@ import jakarta.validation.constraints.Min;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -262,29 +264,6 @@ public record BrokerSettings(
     }
 
     public BrokerSettings withServer(ServerAddress server) {
-        return new BrokerSettings(
-                name,
-                server,
-                username,
-                password,
-                ssl,
-                access,
-                profile,
-                profileLimits,
-                connectTimeout,
-                connections,
-                link,
-                protocol,
-                keepalive,
-                clientidPrefix,
-                sessionExpiry,
-                receiveMaximum,
-                maxPacketSize,
-                subscribeQos,
-                retainHandling,
-                watchDrops,
-                unsubscribeDelay,
-                shadowsLocal,
-                certificates);
+        return Records.copy(BrokerSettings.class, this, Map.of("broker", server));
     }
 }

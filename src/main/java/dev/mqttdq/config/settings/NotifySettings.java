@@ -2,6 +2,7 @@ package dev.mqttdq.config.settings;
 
 import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.SitePlaceholders;
+import dev.mqttdq.config.value.Syntax;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
@@ -30,7 +31,7 @@ public record NotifySettings(
         @Pattern(regexp = "[^+#]+", message = "must be a topic, without the wildcards '+' and '#'")
         String topic,
 
-        @DefaultValue List<String> at,
+        @DefaultValue @Syntax(Syntax.Kind.BROKER_NAMES) List<String> at,
         @Name("interval_s") @DefaultValue("60") @Min(1) Duration interval,
 
         @DefaultValue("false") boolean keepReport,

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.Syntax;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -23,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record SslSettings(
         @DefaultValue("false") boolean enable,
         @DefaultValue("verify_none") Verify verify,
-        @Nullable String sni,
+        @Syntax(Syntax.Kind.SERVER_NAME) @Nullable String sni,
         @Nullable Path cacertfile,
         @Nullable Path certfile,
         @Nullable Path keyfile,

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.config.value.InDataDirectory;
 import dev.mqttdq.config.value.Live;
 import dev.mqttdq.config.value.Quiet;
 import jakarta.validation.constraints.Max;
@@ -30,7 +31,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     keeps none, and deletes those that are kept.
  */
 public record StorageSettings(
-        @DefaultValue("emqx_bridge_mqtt_dq") Path baseDir,
+        @DefaultValue("emqx_bridge_mqtt_dq") @InDataDirectory
+        Path baseDir,
+
         @DefaultValue("100MB") long segBytes,
         @Live @DefaultValue("1GB") long maxTotalBytes,
         @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,

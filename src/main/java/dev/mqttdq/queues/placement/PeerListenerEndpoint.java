@@ -1,17 +1,18 @@
 package dev.mqttdq.queues.placement;
 
-import dev.mqttdq.config.settings.AccessSettings;
+import dev.mqttdq.config.binding.BrokerReferences;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.BrokerSettings.SourceProtocol;
-import dev.mqttdq.config.settings.ProfileOverrides;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.Connack;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The address and credentials of a peer's listener.
@@ -38,29 +39,23 @@ public record PeerListenerEndpoint(ServerAddress address, List<String> certifica
     /** The settings with which to consume there. */
     BrokerSettings asBroker(String username, int window, long maxPacketBytes) {
         boolean tls = !certificates.isEmpty();
-        return new BrokerSettings(
-                "instance",
-                address,
-                username,
-                password,
-                new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null, null, null),
-                AccessSettings.DIRECT,
-                null,
-                ProfileOverrides.NONE,
-                KEEP_ALIVE,
-                0,
-                BrokerSettings.LinkSettings.DEFAULT,
-                SourceProtocol.V5,
-                KEEP_ALIVE,
-                "",
-                Duration.ZERO,
-                window,
-                Math.min(maxPacketBytes, Connack.UNLIMITED.maximumPacketSize()),
-                Qos.AT_LEAST_ONCE,
-                2,
-                false,
-                Duration.ZERO,
-                null,
-                certificates);
+        Map<String, ?> changes = Map.ofEntries(
+                Map.entry("name", "instance"),
+                Map.entry("broker", address),
+                Map.entry("username", username),
+                Map.entry("password", password),
+                Map.entry("ssl", new SslSettings(tls, Verify.VERIFY_NONE, null, null, null, null, null, null, null)),
+                Map.entry("certificates", certificates),
+                Map.entry("connectTimeout", KEEP_ALIVE),
+                Map.entry("keepalive", KEEP_ALIVE),
+                Map.entry("protocol", SourceProtocol.V5),
+                Map.entry("clientidPrefix", ""),
+                Map.entry("sessionExpiry", Duration.ZERO),
+                Map.entry("receiveMaximum", window),
+                Map.entry("maxPacketSize", Math.min(maxPacketBytes, Connack.UNLIMITED.maximumPacketSize())),
+                Map.entry("subscribeQos", Qos.AT_LEAST_ONCE),
+                Map.entry("watchDrops", false),
+                Map.entry("unsubscribeDelay", Duration.ZERO));
+        return Records.copy(BrokerSettings.class, BrokerReferences.LISTENER, changes);
     }
 }

@@ -1,7 +1,7 @@
 package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.SettingsReader;
+import dev.mqttdq.config.binding.BrokerReferences;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.validation.SourceRules;
@@ -37,7 +37,7 @@ public record CommonQueueSettings(
         BrokerSettings broker = problem.isEmpty() ? configuration.broker(name) : null;
         ClusterSettings cluster = configuration.cluster();
         return new CommonQueueSettings(
-                configuration.isListener(name) || !queue.settings().hasSource() ? SettingsReader.LISTENER : broker,
+                configuration.isListener(name) || !queue.settings().hasSource() ? BrokerReferences.LISTENER : broker,
                 new Instance(configuration.nodeName(), cluster.enabled() ? cluster.shareGroup() : null),
                 new Publisher(
                         configuration.queues().fromProperty(),
@@ -60,7 +60,7 @@ public record CommonQueueSettings(
         if (source == null || source.isListener() || !definition.settings().hasSource()) {
             // Without a source, the listener routes nothing to the queue, which still delivers its backlog.
             return LocalSubscription.ofListener(
-                    ListenerSources.nameOfQueue(definition.name()), SettingsReader.LISTENER, wanted);
+                    ListenerSources.nameOfQueue(definition.name()), BrokerReferences.LISTENER, wanted);
         }
         String name =
                 URLEncoder.encode(definition.name(), StandardCharsets.UTF_8).replace("+", "%20");

@@ -1,0 +1,58 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps an empty or removed environment variable from granting access to the listener. For one reading of a
+ * configuration.
+ */
+final class AccessGrants {
+
+    private final Findings findings;
+    private final Map<String, String> variables;
+
+    /** The keys of the allow rules that have been read. */
+    private final Set<String> allowRuleKeys = new HashSet<>();
+
+    /** @param variables the variable references that have been read, by key */
+    AccessGrants(Findings findings, Map<String, String> variables) {
+        this.findings = findings;
+        this.variables = variables;
+    }
+
+    private static boolean isOfRule(Setting setting) {
+        return setting.component().getDeclaringRecord() == Rule.class;
+    }
+
+    /** @param values the section's earlier settings, by key */
+    void beforeReading(Setting setting, String key, Map<String, Object> values) {
+        if (isOfRule(setting) && Boolean.TRUE.equals(values.get("allow"))) {
+            allowRuleKeys.add(key);
+        }
+    }
+
+    /** Whether the key belongs to a user or to an allow rule. */
+    boolean grantsAccess(String key) {
+        return key.startsWith(Listener.KEY + ".users") || allowRuleKeys.contains(key);
+    }
+
+    /** An empty selector matches every client. A variable without a value must not widen an allow rule like that. */
+    @Nullable
+    Object narrowed(Setting setting, String key, @Nullable Object value) {
+        if (!isOfRule(setting) || !variables.containsKey(key)) {
+            return value;
+        }
+        boolean allows = allowRuleKeys.contains(key);
+        if (value == null) {
+            findings.warn(key + " names an empty environment variable, so the rule "
+                    + (allows ? "matches nobody" : "denies its topics regardless of that name") + "; set the variable");
+        }
+        boolean isMissing = value == null || value.equals(variables.get(key));
+        return allows && isMissing ? Rule.NOBODY : value;
+    }
+}

@@ -1,0 +1,92 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.message.NearestName;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the names by which bridges refer to brokers. For one reading of a configuration. */
+public final class BrokerReferences {
+
+    private static final String REMOTES = "remotes";
+
+    /** Release 9966f4f allowed a remote named like the local broker; as a destination, the remote wins. */
+    private static final String SHADOWING = REMOTES + "." + BrokerSettings.LOCAL;
+
+    private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
+
+    /** The listener in the role of a source broker, with all defaults. */
+    public static final BrokerSettings LISTENER =
+            standIn(BrokerSettings.LISTENER).withServer(BrokerSettings.LISTENER_ADDRESS);
+
+    private final Findings findings;
+    private final Map<String, String> variables;
+
+    /** The brokers that bridges may refer to, once they are read. */
+    private final Map<String, Object> brokers = new HashMap<>();
+
+    private @Nullable Object shadowing;
+
+    /** @param variables the variable references that have been read, by key */
+    BrokerReferences(Findings findings, Map<String, String> variables) {
+        this.findings = findings;
+        this.variables = variables;
+    }
+
+    /** Replaces a broker's URL with the settings that it stands for. The top level holds the local broker. */
+    void expandUrl(Map<String, Object> written, String path) {
+        Spellings.expandUrl(written, path.isEmpty() ? "local." : "", path, findings);
+    }
+
+    /** The components that an item gets from its name and key. */
+    static Map<String, ?> identityOf(String name, String key) {
+        return key.equals(SHADOWING) ? Map.of("name", name, "shadowsLocal", true) : Map.of("name", name);
+    }
+
+    /**
+     * Registers the brokers once the remotes are read. The local broker precedes them.
+     *
+     * @param values the section's settings so far, by key
+     */
+    void afterReading(String place, @Nullable Object value, Map<String, Object> values) {
+        if (place.equals(REMOTES)) {
+            brokers.putAll(SettingsTree.map(value));
+            shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
+        }
+    }
+
+    /** The broker with this name. An unknown name is refused, and gets a placeholder. */
+    Object resolve(Object name, String key, String bridge) {
+        boolean shadowed = shadowing != null && name.equals(BrokerSettings.LOCAL) && key.endsWith(".remote");
+        Object broker = shadowed ? shadowing : brokers.get(name);
+        if (broker == null && name.equals(BrokerSettings.LISTENER)) {
+            if (key.endsWith(".source")) {
+                return LISTENER;
+            }
+            findings.refuse(
+                    key,
+                    name,
+                    "must be a broker; to deliver to the listener's clients, declare a message queue with this source");
+        }
+        if (broker == null && !findings.concern(key)) {
+            Object shown = variables.getOrDefault(key, name.toString());
+            String field = key.substring(bridge.length() + 1);
+            Stream<String> listener = key.endsWith(".source") ? Stream.of(BrokerSettings.LISTENER) : Stream.empty();
+            String hint = Stream.concat(brokers.keySet().stream().sorted(), listener)
+                    .filter(known ->
+                            known.equalsIgnoreCase(shown.toString()) || NearestName.isTypo(shown.toString(), known))
+                    .findFirst()
+                    .map(known -> "; the nearest known name is '" + known + "'")
+                    .orElse("");
+            findings.refuse(
+                    bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config" + hint);
+        }
+        return broker == null ? standIn(name) : broker;
+    }
+
+    private static BrokerSettings standIn(Object name) {
+        return new SettingsReader(new Findings()).read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name));
+    }
+}

@@ -1,0 +1,313 @@
+package dev.mqttdq.config.binding;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.EngineSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.SslSettings;
+import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.config.value.VariableReference;
+import dev.mqttdq.message.MessageGroups;
+import dev.mqttdq.message.TopicFilter;
+import java.lang.reflect.RecordComponent;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The default values that depend on other settings. The records' annotations hold the constant ones, which are those of
+ * {@code defaults = v1}. Settings are read in the order of their declaration, so a default can use earlier values. For
+ * one reading of a configuration.
+ */
+final class DerivedDefaults {
+
+    /** When a row of the table applies. */
+    private enum Condition {
+        /** With {@code defaults = v2}. */
+        V2,
+        /** In a queue with {@code consumers = devices}. */
+        DEVICES
+    }
+
+    /** @param value the default as it would be written; null selects the annotated one */
+    private record Row(Condition condition, Function<Section, @Nullable String> value) {}
+
+    /**
+     * The section in which a setting is not set.
+     *
+     * @param key that of the setting. The local broker's keys start with "local.".
+     * @param written what the section sets
+     * @param values the section's earlier settings, by key
+     * @param sharesSessions whether several instances must agree on the client IDs for subscribing
+     */
+    private record Section(
+            String key,
+            Map<String, Object> written,
+            Map<String, Object> values,
+            Supplier<String> siteId,
+            boolean sharesSessions) {
+
+        BrokerSettings remote() {
+            return (BrokerSettings) Objects.requireNonNull(values.get("remote"));
+        }
+
+        String sitePrefix() {
+            return "dq-" + siteId.get() + "-";
+        }
+    }
+
+    /** By record and component. */
+    private static final Map<Class<?>, Map<String, Row>> TABLE = Map.of(
+            BridgeSettings.class,
+            Map.ofEntries(
+                    v2("protoVer", bridge -> bridge.remote().protoVer().label()),
+                    v2("protoFallback", DerivedDefaults::protoFallback),
+                    v2("clientidPrefix", DerivedDefaults::bridgePrefix),
+                    v2(
+                            "keepalive",
+                            bridge -> Long.toString(bridge.remote().keepalive().toSeconds())),
+                    v2("connectOnDemand", DerivedDefaults::connectOnDemand),
+                    v2("maxInflight", bridge -> SettingType.AUTO)),
+            BrokerSettings.class,
+            Map.ofEntries(
+                    v2("clientidPrefix", DerivedDefaults::remotePrefix),
+                    // The local broker keeps its drop warning.
+                    v2("watchDrops", broker -> broker.key.equals("watch_drops") ? "false" : null)),
+            SslSettings.class,
+            Map.ofEntries(v2("verify", DerivedDefaults::verify)),
+            MessageQueueSettings.class,
+            Map.ofEntries(
+                    v2("lastValue", queue -> Boolean.toString(queue.written.containsKey("key_expression"))),
+                    forDevices("groupLevels", DerivedDefaults::groupLevels),
+                    forDevices("ackTimeout", queue -> "60s"),
+                    forDevices("maxDeliveries", queue -> "10")));
+
+    private final Findings findings;
+    private final Function<String, @Nullable String> environment;
+    private final Supplier<String> siteId;
+
+    /** The keys whose values were derived. */
+    private final Set<String> implied = new HashSet<>();
+
+    /** The queues that are regular only by default. */
+    private final Set<String> untyped = new HashSet<>();
+
+    /** Read before all other settings. */
+    private Defaults version = Defaults.V1;
+
+    /** Whether the local broker reports the publisher of a message, which is then the default key expression. */
+    private boolean publisherIsTold;
+
+    private boolean sharesSessions;
+
+    DerivedDefaults(
+            Findings findings,
+            Function<String, @Nullable String> environment,
+            Supplier<String> siteId,
+            boolean sharesSessions) {
+        this.findings = findings;
+        this.environment = environment;
+        this.siteId = siteId;
+        this.sharesSessions = sharesSessions;
+    }
+
+    private static Map.Entry<String, Row> v2(String component, Function<Section, @Nullable String> value) {
+        return Map.entry(component, new Row(Condition.V2, value));
+    }
+
+    private static Map.Entry<String, Row> forDevices(String component, Function<Section, @Nullable String> value) {
+        return Map.entry(component, new Row(Condition.DEVICES, value));
+    }
+
+    private static String protoFallback(Section bridge) {
+        BrokerSettings remote = bridge.remote();
+        boolean hasVersion = !bridge.written.getOrDefault("proto_ver", "").equals("");
+        return Boolean.toString(
+                !hasVersion && remote.protocol() == BrokerSettings.SourceProtocol.AUTO && remote.connections() == 0);
+    }
+
+    private static String bridgePrefix(Section bridge) {
+        BrokerSettings remote = bridge.remote();
+        boolean usesSitePrefix = remote.isLocal() || remote.hasDefaultClientIdPrefix();
+        String prefix = usesSitePrefix ? bridge.sitePrefix() : remote.clientidPrefix();
+        return prefix + bridge.values.get("name") + "-";
+    }
+
+    /** A persistent session and shared connections fix the number of connections. */
+    private static String connectOnDemand(Section bridge) {
+        boolean persistent = bridge.values.get("remote_session") == BridgeSettings.RemoteSession.PERSISTENT;
+        return Boolean.toString(bridge.remote().connections() == 0 && !persistent);
+    }
+
+    /** The local broker keeps its sessions. */
+    private static @Nullable String remotePrefix(Section broker) {
+        boolean isRemote = broker.key.equals("clientid_prefix");
+        return isRemote && !broker.sharesSessions ? broker.sitePrefix() : null;
+    }
+
+    private static @Nullable String verify(Section ssl) {
+        boolean enabled = Boolean.TRUE.equals(ssl.values.get(ssl.key.replace("verify", "enable")));
+        return enabled ? "verify_peer" : null;
+    }
+
+    private static @Nullable String groupLevels(Section queue) {
+        if (queue.values.get("topic_filter") instanceof TopicFilter filter) {
+            return Integer.toString(MessageGroups.levelsToWildcard(filter.value()));
+        }
+        return null;
+    }
+
+    private static @Nullable Row rowOf(Setting setting) {
+        RecordComponent component = setting.component();
+        return TABLE.getOrDefault(component.getDeclaringRecord(), Map.of()).get(component.getName());
+    }
+
+    static boolean hasV2Default(Setting setting) {
+        Row row = rowOf(setting);
+        return row != null && row.condition == Condition.V2;
+    }
+
+    /** Continues from a configuration that has been read, for a queue that is created in addition. */
+    void inherit(MessageQueuesSettings configured) {
+        publisherIsTold = configured.fromProperty() != null;
+        version = configured.defaults();
+    }
+
+    /** Call it before a section is read, for the defaults that depend on later settings. */
+    void lookAhead(Map<String, Object> written) {
+        publisherIsTold |= !written.getOrDefault("queues.from_property", "").equals("");
+        sharesSessions |= isClustered(written);
+    }
+
+    private boolean isClustered(Map<String, Object> written) {
+        if (Spellings.word(written.getOrDefault("cluster.enabled", ""), List.of())
+                .equals("true")) {
+            return true;
+        }
+        String engine = String.valueOf(written.get("engine.type"));
+        Optional<String> variable = VariableReference.nameIn(engine);
+        String type = variable.isPresent() ? environment.apply(variable.get()) : engine;
+        return SettingType.label(EngineSettings.Type.KAFKA).equalsIgnoreCase(type);
+    }
+
+    boolean sharesSessions() {
+        return sharesSessions;
+    }
+
+    boolean isImplied(String place) {
+        return implied.contains(place);
+    }
+
+    /**
+     * The written value, or else the default from the table. Null selects the {@link #fallback}.
+     *
+     * @param values the section's earlier settings, by key
+     * @param place the setting's full key
+     */
+    @Nullable
+    Object writtenOrDerived(Setting setting, Map<String, Object> written, Map<String, Object> values, String place) {
+        Object raw = written.get(setting.key());
+        if (raw != null && !raw.equals("")) {
+            return raw;
+        }
+        if (hasV2Default(setting) || place.equals(Configuration.LOCAL_SERVER)) {
+            implied.add(place);
+        }
+        Row row = rowOf(setting);
+        if (row == null || !holds(row.condition, values)) {
+            return raw;
+        }
+        String derived = row.value.apply(new Section(setting.key(), written, values, siteId, sharesSessions));
+        if (setting.key().equals("is_lastvalue") && "false".equals(derived)) {
+            untyped.add(String.valueOf(values.get("name")));
+        }
+        return derived == null ? raw : derived;
+    }
+
+    private boolean holds(Condition condition, Map<String, Object> values) {
+        return switch (condition) {
+            case V2 -> version == Defaults.V2;
+            case DEVICES -> values.get("consumers") == MessageQueueSettings.ConsumerType.DEVICES;
+        };
+    }
+
+    /** The value, as it would be written, of a setting that is unset or refused in the item with this name. */
+    String fallback(Setting setting, String item) {
+        if (publisherIsTold && setting.component().getName().equals("keyExpression")) {
+            return "message.from";
+        }
+        return setting.byDefault().replace("<name>", item);
+    }
+
+    void afterReading(@Nullable Object value) {
+        if (value instanceof Defaults chosen) {
+            version = chosen;
+        }
+    }
+
+    /** Adds the components that record what was derived, for the whole configuration or its queues section. */
+    void addComponents(Map<String, Object> values) {
+        values.put("implied", Set.copyOf(implied));
+        for (String section : List.of("", "queues.")) {
+            values.putIfAbsent(section + "untyped", Set.copyOf(untyped));
+            values.putIfAbsent(section + Settings.DEFAULTS, version);
+        }
+    }
+
+    /** The written items at this path, with the defaults that one item implies for another. */
+    Map<String, Object> completeItems(Map<String, Object> items, String path) {
+        return path.endsWith("declare") ? withOutcomeQueueDefaults(items, path) : items;
+    }
+
+    /** An outcome queue without a filter holds records of any topic, and subscribes nowhere. */
+    private Map<String, Object> withOutcomeQueueDefaults(Map<String, Object> declared, String path) {
+        Map<String, Object> queues = new LinkedHashMap<>(declared);
+        for (Object queue : declared.values()) {
+            String name =
+                    SettingsTree.map(queue).getOrDefault("outcome_queue", "").toString();
+            Map<String, Object> target = new HashMap<>(SettingsTree.map(queues.get(name)));
+            if (queues.containsKey(name) && !target.containsKey("topic_filter")) {
+                target.put("topic_filter", "#");
+                Object source = target.put("source", MessageQueueSettings.NO_SOURCE);
+                if (source != null && !source.equals(MessageQueueSettings.NO_SOURCE)) {
+                    findings.warn(SettingsTree.item(path, name) + ".source has no effect without topic_filter");
+                }
+                queues.put(name, target);
+            }
+        }
+        return queues;
+    }
+
+    /**
+     * Whether a subscription auto-creates a queue of this type: as set explicitly, else if any of the type's settings
+     * is present, else if it is the default type. The name and filter, which come from the subscription, get
+     * placeholders.
+     */
+    Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
+        String group = setting.key() + ".";
+        boolean lastValue = setting.component().getName().equals("lastValue");
+        values.putAll(Map.of(
+                group + "name", "", group + "topicFilter", new TopicFilter("#"), group + "lastValue", lastValue));
+        Object itself = tree.getOrDefault(setting.key(), "");
+        boolean isThere = tree.keySet().stream().anyMatch(key -> key.startsWith(setting.key()));
+        if (tree.keySet().stream().noneMatch(key -> key.contains("auto_create"))) {
+            implied.add("queues.auto_create");
+        }
+        boolean isDefaultType = lastValue;
+        if (version != Defaults.V1) {
+            isDefaultType =
+                    !lastValue && tree.keySet().stream().noneMatch(key -> key.contains("auto_create.lastvalue"));
+        }
+        return itself.equals("") ? isThere || isDefaultType : itself;
+    }
+}
