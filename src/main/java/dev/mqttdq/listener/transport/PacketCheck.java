@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.mqtt.packet.VariableByteInteger;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttMessageType;
@@ -300,15 +301,11 @@ public final class PacketCheck {
 
     /** A variable byte integer (1.5.5). */
     private int number(ByteBuf in) throws Refused {
-        int number = 0;
-        for (int shift = 0; shift < 28; shift += 7) {
-            int next = in.readByte();
-            number |= (next & 0x7f) << shift;
-            if (next >= 0) {
-                return number;
-            }
+        int number = VariableByteInteger.read(in);
+        if (number == VariableByteInteger.TOO_LONG) {
+            throw malformed("variable byte integer longer than four bytes (1.5.5)");
         }
-        throw malformed("variable byte integer longer than four bytes (1.5.5)");
+        return number;
     }
 
     private static ByteBuf bytes(ByteBuf in) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.mqtt.packet.VariableByteInteger;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
@@ -200,23 +201,12 @@ public final class PacketFramer extends ByteToMessageDecoder {
 
     /** The size of a fixed header; 0 if it is incomplete, and -1 if it is too long. */
     private static int headerBytes(ByteBuf in, int start) {
-        for (int i = 1; i <= 4; i++) {
-            if (start + i >= in.writerIndex()) {
-                return 0;
-            }
-            if (in.getByte(start + i) >= 0) {
-                return i + 1;
-            }
-        }
-        return -1;
+        int lengthBytes = VariableByteInteger.size(in, start + 1);
+        return lengthBytes > 0 ? 1 + lengthBytes : lengthBytes;
     }
 
     private static int remainingLength(ByteBuf in, int start, int headerBytes) {
-        int length = 0;
-        for (int i = headerBytes - 1; i > 0; i--) {
-            length = length << 7 | in.getByte(start + i) & 0x7f;
-        }
-        return length;
+        return VariableByteInteger.value(in, start + 1, headerBytes - 1);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.transport;
 
+import dev.mqttdq.mqtt.packet.VariableByteInteger;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +42,7 @@ public record PublishHeader(String topic, boolean qos0, int packetBytes, int dec
     }
 
     private static int propertyLength(ByteBuf body, int at) {
-        int length = 0;
-        for (int i = 0; i < Integer.BYTES && at + i < body.readableBytes(); i++) {
-            int next = body.getByte(at + i);
-            length |= (next & 0x7f) << (7 * i);
-            if (next >= 0) {
-                return length;
-            }
-        }
-        return Integer.MAX_VALUE;
+        int size = VariableByteInteger.size(body, at);
+        return size > 0 ? VariableByteInteger.value(body, at, size) : Integer.MAX_VALUE;
     }
 }

@@ -43,7 +43,6 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
     }
 
     private static final int LARGEST_OTHER = 128 * 1024;
-    private static final int LENGTH_BYTES = 4;
     private static final int INCOMPLETE = -1;
     private static final int LEGACY_CONNACK_BYTES = 4;
 
@@ -180,31 +179,26 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
 
     /** How long the packet is that begins there (MQTT 5.0 section 2.1), if that has come already. */
     private int length(ByteBuf in, int begin) {
-        int remaining = 0;
-        for (int i = 0; i < LENGTH_BYTES; i++) {
-            int index = begin + 1 + i;
-            if (index >= in.writerIndex()) {
-                return INCOMPLETE;
-            }
-            int next = in.getByte(index);
-            remaining |= (next & 0x7f) << (7 * i);
-            if (next >= 0) {
-                boolean message = largestMessage > 0 && type(in, begin) == MqttMessageType.PUBLISH.value();
-                if (remaining > LARGEST_OTHER && !message) {
-                    throw new TooLongFrameException("a packet of " + remaining + " bytes exceeds the limit of "
-                            + LARGEST_OTHER + " for control packets");
-                }
-                return 2 + i + remaining;
-            }
+        int lengthBytes = VariableByteInteger.size(in, begin + 1);
+        if (lengthBytes == VariableByteInteger.INCOMPLETE) {
+            return INCOMPLETE;
         }
-        throw new CorruptedFrameException("MQTT protocol error: malformed remaining length");
+        if (lengthBytes == VariableByteInteger.TOO_LONG) {
+            throw new CorruptedFrameException("MQTT protocol error: malformed remaining length");
+        }
+        int remaining = VariableByteInteger.value(in, begin + 1, lengthBytes);
+        boolean message = largestMessage > 0 && type(in, begin) == MqttMessageType.PUBLISH.value();
+        if (remaining > LARGEST_OTHER && !message) {
+            throw new TooLongFrameException("a packet of " + remaining + " bytes exceeds the limit of " + LARGEST_OTHER
+                    + " for control packets");
+        }
+        return 1 + lengthBytes + remaining;
     }
 
     /** Takes topic and identifier as soon as they are there (MQTT 5.0 section 3.3.2). */
     private void skip(ByteBuf in, int length, Defect defect, List<Object> out) {
         int begin = in.readerIndex();
-        int topic = begin + 1;
-        while (in.getByte(topic++) < 0) {}
+        int topic = begin + 1 + VariableByteInteger.size(in, begin + 1);
         if (in.writerIndex() < topic + 2) {
             return;
         }

@@ -63,14 +63,10 @@ final class PublishValidator {
     }
 
     private static int variableInteger(ByteBuf in) {
-        int value = 0;
-        for (int shift = 0; shift < 28; shift += 7) {
-            byte next = in.readByte();
-            value |= (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
+        int value = VariableByteInteger.read(in);
+        if (value == VariableByteInteger.TOO_LONG) {
+            throw new CorruptedFrameException("malformed variable byte integer");
         }
-        throw new CorruptedFrameException("malformed variable byte integer");
+        return value;
     }
 }
