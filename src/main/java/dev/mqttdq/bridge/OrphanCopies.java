@@ -140,11 +140,11 @@ final class OrphanCopies {
     }
 
     private void warn(Object place, RuntimeException cause) {
-        failures.warn(suppressed -> log.warn(
-                "Cannot expire the kept messages of a removed bridge in {}: {}; retrying{}",
+        failures.warn(
+                log,
+                "Cannot expire the kept messages of a removed bridge in {}: {}; retrying",
                 place,
-                cause.getMessage(),
-                RepeatedWarning.suppressed(suppressed)));
+                cause.getMessage());
     }
 
     /**

@@ -58,11 +58,11 @@ final class StoredGaps {
             new VersionedProperties(VERSION, stored).write(catalog, key(bridge));
             return true;
         } catch (StorageException e) {
-            failures.warn(suppressed -> log.warn(
-                    "Bridge {}: cannot save since when its kept messages are complete: {}; retrying{}",
+            failures.warn(
+                    log,
+                    "Bridge {}: cannot save since when its kept messages are complete: {}; retrying",
                     bridge,
-                    e.getMessage(),
-                    RepeatedWarning.suppressed(suppressed)));
+                    e.getMessage());
             return false;
         }
     }

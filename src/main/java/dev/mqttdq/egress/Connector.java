@@ -13,7 +13,6 @@ import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -345,9 +344,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private void logDiagnosis() {
         DeliveryProblem diagnosis = health.diagnosis();
         if (diagnosis != null) {
-            context.refusals()
-                    .warn(suppressed -> log.warn(
-                            "{}: {}{}", settings.name(), diagnosis.text(), RepeatedWarning.suppressed(suppressed)));
+            context.refusals().warn(log, "{}: {}", settings.name(), diagnosis.text());
         }
     }
 

@@ -299,7 +299,6 @@ final class SiteTable {
         String event = Printable.of(topic) + ": " + cause;
         lastSkipped = event;
         skipped.merge(reason, 1L, Long::sum);
-        warnings.warn(suppressed ->
-                log.warn("Fleet: skipped the message on {}{}", event, RepeatedWarning.suppressed(suppressed)));
+        warnings.warn(log, "Fleet: skipped the message on {}", event);
     }
 }

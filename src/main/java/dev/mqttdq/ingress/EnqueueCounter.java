@@ -69,11 +69,6 @@ public final class EnqueueCounter {
 
     /** Logs a drop that is already counted. */
     public void warn(String topic, @Nullable String cause) {
-        drops.warn(suppressed -> log.warn(
-                "{}: dropped a message for {}: {}{}",
-                name,
-                Printable.of(topic),
-                cause,
-                RepeatedWarning.suppressed(suppressed)));
+        drops.warn(log, "{}: dropped a message for {}: {}", name, Printable.of(topic), cause);
     }
 }

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.helpers.MessageFormatter;
 
 /**
  * Logs a warning that may occur with every message: at its start, and then as a summary at intervals that grow from
@@ -59,6 +61,12 @@ public final class RepeatedWarning {
         this.nanoTime = nanoTime;
         this.ended = ended;
         this.later = later;
+    }
+
+    /** Logs a warning that ends with the number of suppressed repetitions, or suppresses it. */
+    public void warn(Logger log, String format, @Nullable Object... arguments) {
+        warn(suppressed ->
+                log.warn("{}{}", MessageFormatter.basicArrayFormat(format, arguments), suppressed(suppressed)));
     }
 
     /** Logs the line with the number of suppressed repetitions, or suppresses it. */

@@ -367,13 +367,13 @@ final class MessageQueue implements Running, QueueOperations {
 
     /** Receives the messages that have used up their delivery attempts. */
     private void deadLetterUndelivered(DeadLetter letter, Runnable whenStored) {
-        deadLettered.warn(suppressed -> log.warn(
-                "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {}){}",
+        deadLettered.warn(
+                log,
+                "Queue {}: dead-lettered a message on topic {} after {} failed attempts (last failure: {})",
                 managed.name(),
                 Printable.of(letter.message().topic()),
                 letter.attempts(),
-                letter.detail(),
-                RepeatedWarning.suppressed(suppressed)));
+                letter.detail());
         storeDeadLetter(letter, whenStored);
     }
 

@@ -186,12 +186,12 @@ final class OutcomeWriter {
     }
 
     private void logSkipped(long count, @Nullable String cause) {
-        skipped.warn(suppressed -> log.warn(
-                "Queue {}: skipped the outcomes of {} messages ({}); check the storage{}",
+        skipped.warn(
+                log,
+                "Queue {}: skipped the outcomes of {} messages ({}); check the storage",
                 managed.name(),
                 count,
-                cause,
-                RepeatedWarning.suppressed(suppressed)));
+                cause);
     }
 
     /** The outcomes that have yet to reach their queue. Thread-safe. */

@@ -177,11 +177,7 @@ final class QueueAutoCreator {
         if (cause instanceof QueueRefusedException refusal) {
             return refusal;
         }
-        failures.warn(suppressed -> log.warn(
-                "Queue {}: auto-creation failed: {}{}",
-                name,
-                cause.getMessage(),
-                RepeatedWarning.suppressed(suppressed)));
+        failures.warn(log, "Queue {}: auto-creation failed: {}", name, cause.getMessage());
         return new QueueRefusedException(Kind.NOT_READY, "it cannot be stored; the service's log has the cause");
     }
 }

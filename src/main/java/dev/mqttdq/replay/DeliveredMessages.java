@@ -209,11 +209,7 @@ public final class DeliveredMessages {
     private void skip(String cause) {
         notKept.increment();
         lastSkipMillis = clock.millis();
-        skipped.warn(suppressed -> log.warn(
-                "{}: a delivered message is not kept for a replay: {}{}",
-                bridge,
-                cause,
-                RepeatedWarning.suppressed(suppressed)));
+        skipped.warn(log, "{}: a delivered message is not kept for a replay: {}", bridge, cause);
     }
 
     /** No message is delivered before it is received, so all that were delivered before the range can be skipped. */

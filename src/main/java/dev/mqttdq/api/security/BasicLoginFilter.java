@@ -118,11 +118,7 @@ final class BasicLoginFilter extends OncePerRequestFilter {
 
     private void report(Attempt attempt, Outcome outcome) {
         refused.increment();
-        warning.warn(suppressed -> log.warn(
-                "API: authentication failed for {}: {}{}",
-                Printable.of(attempt.toString()),
-                outcome,
-                RepeatedWarning.suppressed(suppressed)));
+        warning.warn(log, "API: authentication failed for {}: {}", Printable.of(attempt.toString()), outcome);
     }
 
     private static HttpStatus status(Outcome outcome) {

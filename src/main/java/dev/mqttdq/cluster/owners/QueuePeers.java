@@ -265,7 +265,6 @@ public final class QueuePeers extends RemoteQueues {
     }
 
     private void creationFailed(String queue, String why) {
-        creationFailed.warn(suppressed -> log.warn(
-                "Queue {}: cannot create it at its owner: {}{}", queue, why, RepeatedWarning.suppressed(suppressed)));
+        creationFailed.warn(log, "Queue {}: cannot create it at its owner: {}", queue, why);
     }
 }

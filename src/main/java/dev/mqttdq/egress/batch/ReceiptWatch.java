@@ -98,12 +98,7 @@ final class ReceiptWatch {
         try {
             receipt = Receipt.decode(payload);
         } catch (IllegalArgumentException e) {
-            warnings.warn(suppressed -> log.warn(
-                    "{}: ignoring a message for {}: {}{}",
-                    bridge,
-                    Printable.of(topic),
-                    e.getMessage(),
-                    RepeatedWarning.suppressed(suppressed)));
+            warnings.warn(log, "{}: ignoring a message for {}: {}", bridge, Printable.of(topic), e.getMessage());
             return;
         }
         received.accept(receipt);
@@ -144,11 +139,7 @@ final class ReceiptWatch {
 
     private void report(String text) {
         problem = new DeliveryProblem(DeliveryProblem.Cause.NO_RECEIPTS, text);
-        warnings.warn(suppressed -> log.warn(
-                "{}: {}; the messages stay queued and are resent{}",
-                bridge,
-                text,
-                RepeatedWarning.suppressed(suppressed)));
+        warnings.warn(log, "{}: {}; the messages stay queued and are resent", bridge, text);
     }
 
     /** A receipt has confirmed more messages, or none is left to confirm. */

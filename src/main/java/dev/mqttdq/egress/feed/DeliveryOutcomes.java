@@ -1,7 +1,6 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.BridgeMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -44,13 +43,7 @@ public final class DeliveryOutcomes {
     public DeliveryProblem rejected(String remoteTopic, int attempt, RemoteException cause) {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
-        context.refusals()
-                .warn(suppressed -> log.warn(
-                        "{}: {} (attempt {}); retrying{}",
-                        bridge,
-                        event,
-                        attempt,
-                        RepeatedWarning.suppressed(suppressed)));
+        context.refusals().warn(log, "{}: {} (attempt {}); retrying", bridge, event, attempt);
         return new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event);
     }
 
@@ -94,15 +87,15 @@ public final class DeliveryOutcomes {
                     written -> context.sending().deadLetters().keep(letter, written));
         }
         context.drops()
-                .warn(suppressed -> log.warn(
-                        "mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}{}",
+                .warn(
+                        log,
+                        "mqtt_dq_publish_dropped: bridge={} topic={} bytes={} qos={} retain={} reason={}: {}",
                         bridge,
                         Printable.of(message.topic()),
                         message.payload().length,
                         message.qos().value(),
                         message.retain(),
                         reason.label(),
-                        detail,
-                        RepeatedWarning.suppressed(suppressed)));
+                        detail);
     }
 }

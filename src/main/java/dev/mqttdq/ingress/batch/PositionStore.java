@@ -219,11 +219,11 @@ public final class PositionStore {
             catalog.write(next.key(), next.document(), Catalog.Durability.DURABLE);
             return true;
         } catch (StorageException e) {
-            failures.warn(suppressed -> log.warn(
-                    "{}: cannot save the stream positions: {}; a restart may duplicate messages{}",
+            failures.warn(
+                    log,
+                    "{}: cannot save the stream positions: {}; a restart may duplicate messages",
                     bridge,
-                    e.getMessage(),
-                    RepeatedWarning.suppressed(suppressed)));
+                    e.getMessage());
             return false;
         }
     }

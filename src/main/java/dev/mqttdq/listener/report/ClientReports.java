@@ -426,6 +426,6 @@ public final class ClientReports {
     }
 
     private static void log(RepeatedWarning warning, String line) {
-        warning.warn(suppressed -> log.warn("Listener: {}{}", line, RepeatedWarning.suppressed(suppressed)));
+        warning.warn(log, "Listener: {}", line);
     }
 }

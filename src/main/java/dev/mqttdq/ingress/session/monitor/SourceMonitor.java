@@ -75,12 +75,12 @@ public final class SourceMonitor {
 
     /** This is only logged, because a broker that rewrites topics looks the same. */
     public synchronized void echoOnOtherTopic(String topic) {
-        echoWarnings.warn(suppressed -> log.warn(
+        echoWarnings.warn(
+                log,
                 "{}: a message for {} was skipped as an echo although this site published it on another topic."
-                        + " If it is a reply, do not copy the user property mqtt-dq-site from the request{}",
+                        + " If it is a reply, do not copy the user property mqtt-dq-site from the request",
                 name,
-                Printable.of(topic),
-                RepeatedWarning.suppressed(suppressed)));
+                Printable.of(topic));
     }
 
     /** Whether all filters name queues of the broker, which outlive a session, and no message contradicts that. */
