@@ -190,7 +190,8 @@ final class Bridge implements Running {
             broker.setRetainedPolicy(restore);
             partitions.dropOutdated(restore::outdatedCopies);
             context.sources().add(settings.name(), restore);
-            watchRetained(restore);
+            RetainedRestore retained = restore;
+            ingressLoop.repeat(RETAINED_CHECK, () -> retained.check(connectors().snapshots(), outbound.reconnects()));
         }
         counters.clearOwnWarnings();
         if (unbatcher != null) {
@@ -211,27 +212,14 @@ final class Bridge implements Running {
         }
     }
 
-    private void watchRetained(RetainedRestore retained) {
-        ingressLoop.schedule(RETAINED_CHECK, () -> {
-            retained.check(connectors().snapshots(), outbound.reconnects());
-            watchRetained(retained);
-        });
-    }
-
     /** Deletes the oldest generation of partitions when it is empty. */
     private void watchSurplus() {
-        if (!partitions.hasSurplus()) {
-            return;
+        if (partitions.hasSurplus()) {
+            // Deleting files blocks.
+            Runnable retire = () -> context.blockingTasks().execute(this::retireSurplus);
+            ingressLoop.schedule(
+                    SURPLUS_CHECK, () -> ingressLoop.pollUntil(partitions::isSurplusEmpty, SURPLUS_CHECK, retire));
         }
-        ingressLoop.schedule(SURPLUS_CHECK, () -> {
-            if (partitions.isSurplusEmpty()) {
-                // Deleting files blocks.
-                context.blockingTasks().execute(this::retireSurplus);
-
-            } else {
-                watchSurplus();
-            }
-        });
     }
 
     private void retireSurplus() {

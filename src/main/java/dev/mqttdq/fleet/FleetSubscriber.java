@@ -166,7 +166,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         problem = "connecting to " + broker.displayName();
         RenewedFiles.watch(broker, runtime, supervisor::reconnect);
         supervisor.start();
-        savePeriodically();
+        loop.repeat(SAVE_INTERVAL, this::save);
     }
 
     @Override
@@ -235,13 +235,6 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
             } finally {
                 budget.release(bytes);
             }
-        });
-    }
-
-    private void savePeriodically() {
-        loop.schedule(SAVE_INTERVAL, () -> {
-            savePeriodically();
-            save();
         });
     }
 

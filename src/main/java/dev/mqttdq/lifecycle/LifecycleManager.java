@@ -216,7 +216,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         active = true;
         ownership.watch(this::reconcileSoon);
         if (ownership.isShared()) {
-            execute(this::saveCounters);
+            execute(() -> loop.repeatFromNow(COUNTER_INTERVAL, this::saveCounters));
         }
         begin();
         if (!configurations.isComplete()) {
@@ -241,7 +241,6 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     private void saveCounters() {
-        loop.schedule(COUNTER_INTERVAL, this::saveCounters);
         all.values().stream().filter(Managed::isStarted).forEach(Managed::saveCounters);
     }
 

@@ -186,7 +186,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             if (!recipients.isEmpty()) {
                 loop.execute(() -> {
                     recipients.forEach(StatusRecipient::start);
-                    poll();
+                    loop.repeatFromNow(POLL_INTERVAL, this::poll);
                 });
             }
         }
@@ -209,7 +209,6 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             if (uplinkLostAt == null || loop.nanoTime() - uplinkLostAt >= SNAPSHOT_LAG.toNanos()) {
                 setUplinkConnected(isUplinkConnected(now));
             }
-            loop.schedule(POLL_INTERVAL, this::poll);
         }
 
         private void uplinkLost() {

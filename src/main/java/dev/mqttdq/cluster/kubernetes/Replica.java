@@ -65,15 +65,7 @@ abstract class Replica implements DataPath, AutoCloseable {
 
     @EventListener(ApplicationReadyEvent.class)
     void start() {
-        loop.execute(this::pollAndRepeat);
-    }
-
-    private void pollAndRepeat() {
-        try {
-            poll();
-        } finally {
-            loop.schedule(POLL_INTERVAL, this::pollAndRepeat);
-        }
+        loop.execute(() -> loop.repeatFromNow(POLL_INTERVAL, this::poll));
     }
 
     /** A peer's view; empty if the request fails, which the status API reports. */

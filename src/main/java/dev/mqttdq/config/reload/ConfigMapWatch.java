@@ -100,15 +100,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     @Override
     public void start() {
         running = true;
-        loop.execute(this::poll);
-    }
-
-    private void poll() {
-        try {
-            synchronize();
-        } finally {
-            loop.schedule(POLL_INTERVAL, this::poll);
-        }
+        loop.execute(() -> loop.repeatFromNow(POLL_INTERVAL, this::synchronize));
     }
 
     private void synchronize() {
