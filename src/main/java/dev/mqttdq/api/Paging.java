@@ -32,7 +32,10 @@ public record Paging(int limit, String after) {
      * @throws ResponseStatusException if they are invalid
      */
     public static Paging asked(@Nullable String limit, int defaultLimit, @Nullable String cursor) {
-        int number = limit == null ? defaultLimit : limit.matches("\\d{1,5}") ? Integer.parseInt(limit) : 0;
+        int number = defaultLimit;
+        if (limit != null) {
+            number = limit.matches("\\d{1,5}") ? Integer.parseInt(limit) : 0;
+        }
         if (limit != null && (number < 1 || number > MAX_LIMIT)) {
             throw new ResponseStatusException(
                     HttpStatus.BAD_REQUEST, "limit must be an integer from 1 to " + MAX_LIMIT);

@@ -46,14 +46,12 @@ abstract class PauseCommand implements Runnable {
     public void run() {
         ServiceClient service = address.client(terminal);
         service.post(target.path(service) + (paused ? "/pause" : "/resume"), "");
-        boolean queue = target.isQueue(service);
+        String kind = target.isQueue(service) ? "queue" : "bridge";
         String name = target.name();
-        terminal.out()
-                .println(
-                        json
-                                ? Json.pretty(Json.object()
-                                        .put(queue ? "queue" : "bridge", name)
-                                        .put("paused", paused))
-                                : (paused ? "Paused " : "Resumed ") + (queue ? "queue " : "bridge ") + name + ".");
+        if (json) {
+            terminal.out().println(Json.pretty(Json.object().put(kind, name).put("paused", paused)));
+        } else {
+            terminal.out().println((paused ? "Paused " : "Resumed ") + kind + " " + name + ".");
+        }
     }
 }

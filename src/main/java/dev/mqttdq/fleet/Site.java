@@ -82,10 +82,11 @@ public record Site(
                 .filter(bridge -> !bridge.healthy())
                 .limit(1)
                 .map(bridge -> bridge.name() + ": " + Objects.requireNonNullElse(bridge.reason(), bridge.status()));
+        String noun = deadLetters == 1 ? " dead letter" : " dead letters";
         // A bridge can be down for weeks, and must not hide a rejected configuration or a full disk meanwhile.
         return Stream.concat(Stream.ofNullable(problem()), ofBridge)
                 .reduce((first, second) -> first + "; " + second)
-                .orElse(deadLetters == 0 ? null : deadLetters + (deadLetters == 1 ? " dead letter" : " dead letters"));
+                .orElse(deadLetters == 0 ? null : deadLetters + noun);
     }
 
     /** The causes for attention apart from its bridges; null if there is none. */

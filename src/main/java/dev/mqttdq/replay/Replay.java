@@ -215,8 +215,12 @@ final class Replay {
 
     /** A chunk is also a small part of a partition, so that it cannot cause an overflow by itself. */
     private void resizeChunk(long tookNanos) {
-        long wanted =
-                tookNanos < CHUNK_NANOS / 2 ? 2 * chunkWeight : tookNanos > CHUNK_NANOS ? chunkWeight / 2 : chunkWeight;
+        long wanted = chunkWeight;
+        if (tookNanos < CHUNK_NANOS / 2) {
+            wanted = 2 * chunkWeight;
+        } else if (tookNanos > CHUNK_NANOS) {
+            wanted = chunkWeight / 2;
+        }
         long maxWeight = Math.min(MAX_CHUNK_WEIGHT, target.settings().queue().maxTotalBytes() / 16);
         chunkWeight = Math.max(MIN_CHUNK_WEIGHT, Math.min(maxWeight, wanted));
     }

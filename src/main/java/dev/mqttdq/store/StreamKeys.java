@@ -27,6 +27,9 @@ public final class StreamKeys {
     /** Reverses {@link #withStream}. */
     public static @Nullable String withoutStream(@Nullable String key) {
         int end = key == null ? -1 : key.indexOf(SEPARATOR);
-        return key == null || end < 0 ? key : end == 0 ? null : key.substring(0, end);
+        if (key == null || end < 0) {
+            return key;
+        }
+        return end == 0 ? null : key.substring(0, end);
     }
 }

@@ -107,6 +107,13 @@ public record BridgeSnapshot(
         connectors = List.copyOf(connectors);
     }
 
+    private @Nullable String problemWith(BridgeSnapshot other) {
+        if (enabled != other.enabled) {
+            return enabled ? problem : other.problem;
+        }
+        return problem == null ? other.problem : problem;
+    }
+
     /** Adds the same bridge of another node. If it is disabled there, only its counters matter. */
     public BridgeSnapshot plus(BridgeSnapshot other) {
         return new BridgeSnapshot(
@@ -121,9 +128,7 @@ public record BridgeSnapshot(
                 losses.plus(other.losses),
                 outlook.plus(other.outlook),
                 local.compareTo(other.local) > 0 ? local : other.local,
-                enabled == other.enabled
-                        ? (problem == null ? other.problem : problem)
-                        : (enabled ? problem : other.problem),
+                problemWith(other),
                 stalled || other.stalled,
                 incomplete || other.incomplete,
                 sourceReport.plus(other.sourceReport),

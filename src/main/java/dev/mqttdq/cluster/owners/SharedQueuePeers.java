@@ -93,11 +93,14 @@ public final class SharedQueuePeers extends RemoteQueues {
     /** Any instance with a current registry can create a queue, or say that it does not exist. */
     @Override
     public Owner ownerOf(String queue) {
-        return unit(queue)
-                .map(unit -> ownership.owner(unit) == null
-                        ? Owner.UNKNOWN
-                        : ownership.isLocal(unit) ? Owner.THIS : Owner.ANOTHER)
-                .orElseGet(() -> engine.problem() == null ? Owner.THIS : Owner.UNKNOWN);
+        LogId unit = unit(queue).orElse(null);
+        if (unit == null) {
+            return engine.problem() == null ? Owner.THIS : Owner.UNKNOWN;
+        }
+        if (ownership.owner(unit) == null) {
+            return Owner.UNKNOWN;
+        }
+        return ownership.isLocal(unit) ? Owner.THIS : Owner.ANOTHER;
     }
 
     @Override

@@ -181,11 +181,14 @@ final class ConfigMapWatch implements SmartLifecycle {
         String problems =
                 state.lastReload().problems().stream().map(Problem::toString).collect(Collectors.joining("; "));
         String unapplied = String.join("; ", unappliedSettings.get());
-        String result = state.isRejected()
-                ? "rejected the configuration and keeps the last good one: " + problems
-                : "applied configuration generation " + state.generation()
-                        + (unapplied.isEmpty() ? "" : " only in part: " + unapplied)
-                        + (problems.isEmpty() ? "" : "; retrying " + problems);
+        String result;
+        if (state.isRejected()) {
+            result = "rejected the configuration and keeps the last good one: " + problems;
+        } else {
+            result = "applied configuration generation " + state.generation()
+                    + (unapplied.isEmpty() ? "" : " only in part: " + unapplied)
+                    + (problems.isEmpty() ? "" : "; retrying " + problems);
+        }
         if (!result.equals(reportedResult)) {
             reportedResult = result;
             if (state.isRejected()) {

@@ -57,10 +57,10 @@ public record ProxyAddress(Kind kind, ServerAddress address, String username, Se
 
     /** The URL as configured; masked if it contains credentials. */
     public String written() {
-        return !username.isEmpty()
-                ? Secret.MASK
-                : address.isKnown()
-                        ? (kind == Kind.HTTP ? "http://" : "socks5://") + address.written()
-                        : address.written();
+        if (!username.isEmpty()) {
+            return Secret.MASK;
+        }
+        String scheme = kind == Kind.HTTP ? "http://" : "socks5://";
+        return address.isKnown() ? scheme + address.written() : address.written();
     }
 }

@@ -72,7 +72,9 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
     }
 
     ServerAddress withPort(SslSettings ssl, AccessSettings access) {
-        int usual = access.isWebSocket() ? (ssl.enable() ? 443 : 80) : (ssl.enable() ? 8883 : 1883);
+        int mqttPort = ssl.enable() ? 8883 : 1883;
+        int httpPort = ssl.enable() ? 443 : 80;
+        int usual = access.isWebSocket() ? httpPort : mqttPort;
         return port == 0 && isKnown() ? new ServerAddress(host, usual, variable) : this;
     }
 
@@ -91,7 +93,10 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
 
     /** The address as configured: {@code host:port}, with an IPv6 address in brackets. */
     public String written() {
-        return isKnown() ? (host.indexOf(':') >= 0 ? "[" + host + "]:" : host + ":") + port : String.valueOf(variable);
+        if (!isKnown()) {
+            return String.valueOf(variable);
+        }
+        return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
     }
 
     /** Replaces the host in a third-party text with the variable reference, if the address came from a variable. */

@@ -92,11 +92,13 @@ public enum Profile {
         if (!topics.matcher(topic).matches()) {
             return Optional.of(this + " accepts only its own topics");
         }
-        return bytes > limits.topic
-                ? Optional.of("it is " + bytes + " bytes long and " + this + " allows " + limits.topic)
-                : levels > limits.levels
-                        ? Optional.of("it has " + levels + " levels and " + this + " allows " + limits.levels)
-                        : Optional.empty();
+        if (bytes > limits.topic) {
+            return Optional.of("it is " + bytes + " bytes long and " + this + " allows " + limits.topic);
+        }
+        if (levels > limits.levels) {
+            return Optional.of("it has " + levels + " levels and " + this + " allows " + limits.levels);
+        }
+        return Optional.empty();
     }
 
     /** Whether this message may have the retain flag, provided that the provider supports it at all. */

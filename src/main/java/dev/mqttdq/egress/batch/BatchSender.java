@@ -127,7 +127,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         StreamCursor only = suspect == null && receipts != null
                 ? packer.nextAlone(receipts.isProbing() || !unsettled.isEmpty())
                 : suspect;
-        long dueIn = only == null ? packer.nanosUntilDue() : only.peek() == null ? Long.MAX_VALUE : 0;
+        long dueIn = nanosUntilDue(only);
         if (dueIn > 0 || !flow.acquire(now())) {
             pumpAfter(dueIn > 0 ? dueIn : flow.throttledFor(now()));
             return false;
@@ -151,6 +151,14 @@ public final class BatchSender extends Sender<BatchDelivery> {
             transmit(connection, refusals.isActive(), List.of(delivery));
         }
         return true;
+    }
+
+    /** @param only the partition whose message travels alone, without waiting for others; null for none */
+    private long nanosUntilDue(@Nullable StreamCursor only) {
+        if (only == null) {
+            return packer.nanosUntilDue();
+        }
+        return only.peek() == null ? Long.MAX_VALUE : 0;
     }
 
     private void pumpAfter(long nanos) {

@@ -56,7 +56,8 @@ public final class FlowControl {
      * @param paced whether the connection holds messages back for the rate limit of the remote's profile
      */
     public void classify(boolean backlogged, boolean outOfMemory, boolean paced, long now) {
-        Bottleneck own = backlogged ? reachedLimit(now) : outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
+        Bottleneck withoutBacklog = outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
+        Bottleneck own = backlogged ? reachedLimit(now) : withoutBacklog;
         Bottleneck reached = paced ? Bottleneck.RATE_LIMIT : own;
         if (reached != Bottleneck.NONE) {
             bottleneck = reached != Bottleneck.RATE_LIMIT && link.isCongested() ? Bottleneck.LINK : reached;

@@ -82,7 +82,8 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
             Map<String, Receipt.StreamReport> ofTopic =
                     pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
             // One refusal for each topic, whose cause would otherwise make the receipt too large.
-            String kind = entry.refused() != null ? " refused" : entry.id() + (entry.gap() == null ? "" : " gap");
+            String gap = entry.gap() == null ? "" : " gap";
+            String kind = entry.refused() != null ? " refused" : entry.id() + gap;
             if (ofTopic.put(kind, entry) == null) {
                 pendingEntries++;
             }

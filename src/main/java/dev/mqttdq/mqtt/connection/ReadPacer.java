@@ -37,8 +37,12 @@ final class ReadPacer {
     long readComplete(long now) {
         // The messages of one read were all in flight at once, so they are a lower bound of the broker's window.
         largeWindow |= unacknowledged >= LARGE_WINDOW;
-        long pause =
-                largeWindow && messages >= BUSY_READ ? LONG_PAUSE : now - lastRead < 2 * SHORT_PAUSE ? SHORT_PAUSE : 0;
+        long pause = 0;
+        if (largeWindow && messages >= BUSY_READ) {
+            pause = LONG_PAUSE;
+        } else if (now - lastRead < 2 * SHORT_PAUSE) {
+            pause = SHORT_PAUSE;
+        }
         lastRead = now;
         messages = 0;
         unacknowledged = 0;

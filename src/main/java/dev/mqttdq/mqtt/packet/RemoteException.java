@@ -120,9 +120,12 @@ public class RemoteException extends RuntimeException {
 
     public static RemoteException connectionLost(Throwable cause) {
         // FIN and RST; a broken link is an IOException of another kind.
-        Kind kind = cause instanceof EOFException
-                ? Kind.CLOSED
-                : cause instanceof SocketException ? Kind.RESET : Kind.OTHER;
+        Kind kind = Kind.OTHER;
+        if (cause instanceof EOFException) {
+            kind = Kind.CLOSED;
+        } else if (cause instanceof SocketException) {
+            kind = Kind.RESET;
+        }
         return new RemoteException(Reason.CONNECTION_LOST, 0, "connection lost: " + Causes.deepest(cause), kind);
     }
 

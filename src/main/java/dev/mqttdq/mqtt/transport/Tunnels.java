@@ -41,9 +41,12 @@ public final class Tunnels {
         InetSocketAddress there = new InetSocketAddress(address, proxy.address().port());
         String user = proxy.username();
         String password = proxy.password().value();
-        ProxyHandler handler = proxy.kind() == ProxyAddress.Kind.SOCKS5
-                ? user.isEmpty() ? new Socks5ProxyHandler(there) : new Socks5ProxyHandler(there, user, password)
-                : user.isEmpty() ? new HttpProxyHandler(there) : new HttpProxyHandler(there, user, password);
+        ProxyHandler handler;
+        if (proxy.kind() == ProxyAddress.Kind.SOCKS5) {
+            handler = user.isEmpty() ? new Socks5ProxyHandler(there) : new Socks5ProxyHandler(there, user, password);
+        } else {
+            handler = user.isEmpty() ? new HttpProxyHandler(there) : new HttpProxyHandler(there, user, password);
+        }
         handler.setConnectTimeoutMillis(timeoutMillis);
         return handler;
     }

@@ -344,7 +344,12 @@ public final class QueueRegistry implements RuntimeWarnings {
         boolean complete = file.isCatalogLoaded();
         try {
             atomically(() -> {
-                Content next = !agreed ? withNewlyDeclared() : reconciled ? content : withDeclared(configured);
+                Content next = content;
+                if (!agreed) {
+                    next = withNewlyDeclared();
+                } else if (!reconciled) {
+                    next = withDeclared(configured);
+                }
                 if (!next.equals(content)) {
                     save(next);
                 }

@@ -80,7 +80,10 @@ final class PartitionRecovery {
 
     @Nullable
     String problem() {
-        return lost == 0 ? problem : lost + " messages are lost" + (problem == null ? "" : ": " + problem);
+        if (lost == 0) {
+            return problem;
+        }
+        return lost + " messages are lost" + (problem == null ? "" : ": " + problem);
     }
 
     /** Reads the checkpoints of the settled store and of the journals. */
