@@ -98,17 +98,11 @@ final class PublisherGate {
     private void close(Predicate<Destination> stopping, CompletableFuture<Void> done) {
         List<Session> all = sessions.all();
         all.forEach(session -> session.leave(stopping));
-        awaitHandover(all, loop.nanoTime() + HANDOVER_TIMEOUT.toNanos(), done);
-    }
-
-    private void awaitHandover(List<Session> closed, long deadlineNanos, CompletableFuture<Void> done) {
-        List<Session> left = closed.stream()
-                .filter(session -> session.publishes().hasUndispatched())
-                .toList();
-        if (left.isEmpty() || loop.nanoTime() - deadlineNanos >= 0) {
-            done.complete(null);
-        } else {
-            loop.schedule(POLL_INTERVAL, () -> awaitHandover(left, deadlineNanos, done));
-        }
+        long deadlineNanos = loop.nanoTime() + HANDOVER_TIMEOUT.toNanos();
+        loop.pollUntil(
+                () -> all.stream().noneMatch(session -> session.publishes().hasUndispatched())
+                        || loop.nanoTime() - deadlineNanos >= 0,
+                POLL_INTERVAL,
+                () -> done.complete(null));
     }
 }

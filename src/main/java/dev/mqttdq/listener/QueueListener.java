@@ -368,18 +368,12 @@ public final class QueueListener
             EventLoop running = new EventLoop("queue-listener", environment.nanoTime());
             loop = running;
             refresh();
-            running.execute(() -> renewCertificates(running));
-            running.execute(() -> pollPasswordFile(running));
+            running.execute(() -> running.repeatFromNow(CERTIFICATE_POLL, ports::renewCertificates));
+            running.execute(() -> running.repeatFromNow(PasswordFileUsers.POLL_INTERVAL, this::pollPasswordFile));
         }
     }
 
-    private void renewCertificates(EventLoop running) {
-        running.schedule(CERTIFICATE_POLL, () -> renewCertificates(running));
-        ports.renewCertificates();
-    }
-
-    private void pollPasswordFile(EventLoop running) {
-        running.schedule(PasswordFileUsers.POLL_INTERVAL, () -> pollPasswordFile(running));
+    private void pollPasswordFile() {
         PasswordFileUsers users = access.fileUsers();
         if (users != null && users.poll()) {
             context.refreshClients();
@@ -486,7 +480,10 @@ public final class QueueListener
         CompletableFuture<Void> stored = new CompletableFuture<>();
         io.execute(() -> {
             context.sessions().all().forEach(Session::publishWill);
-            completeWhenStored(stored);
+            io.pollUntil(
+                    () -> stored.isDone() || context.budget().usedBytes() == 0,
+                    STORE_POLL,
+                    () -> stored.complete(null));
         });
         if (!io.await(stored, STORE_GRACE)) {
             stored.cancel(false);
@@ -500,14 +497,6 @@ public final class QueueListener
                     context.routing().close();
                 },
                 STOP_TIMEOUT);
-    }
-
-    private void completeWhenStored(CompletableFuture<Void> stored) {
-        if (context.budget().usedBytes() == 0) {
-            stored.complete(null);
-        } else if (!stored.isDone()) {
-            io.schedule(STORE_POLL, () -> completeWhenStored(stored));
-        }
     }
 
     /** Ends its thread. Bridges and queues hand it tasks until they have stopped. */

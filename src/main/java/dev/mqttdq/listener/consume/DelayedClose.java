@@ -21,15 +21,9 @@ public final class DelayedClose {
     public static void start(TaskLoop loop, Runnable stopDelivering, BooleanSupplier hasInflight, Runnable close) {
         loop.schedule(DELIVERY_TIME, () -> {
             stopDelivering.run();
-            closeWhenIdle(loop, loop.nanoTime() + ACK_TIME.toNanos(), hasInflight, close);
+            long deadlineNanos = loop.nanoTime() + ACK_TIME.toNanos();
+            loop.pollUntil(
+                    () -> !hasInflight.getAsBoolean() || loop.nanoTime() - deadlineNanos >= 0, POLL_INTERVAL, close);
         });
-    }
-
-    private static void closeWhenIdle(TaskLoop loop, long deadlineNanos, BooleanSupplier hasInflight, Runnable close) {
-        if (hasInflight.getAsBoolean() && loop.nanoTime() - deadlineNanos < 0) {
-            loop.schedule(POLL_INTERVAL, () -> closeWhenIdle(loop, deadlineNanos, hasInflight, close));
-        } else {
-            close.run();
-        }
     }
 }
