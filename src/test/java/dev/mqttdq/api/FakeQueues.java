@@ -14,6 +14,7 @@ import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.queues.registry.Registries;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
@@ -74,7 +75,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
                 defaults.fromProperty(),
                 defaults.usernameProperty(),
                 Stream.of(declared).collect(Collectors.toMap(MessageQueueSettings::name, queue -> queue)));
-        return QueueRegistry.open(new DiskCatalog(directory.resolve(String.valueOf(generation++))), settings);
+        return QueueRegistry.open(new DiskCatalog(directory.resolve(String.valueOf(generation++))), settings, Map.of());
     }
 
     /** What waits in every queue. */
@@ -188,7 +189,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     @Override
     public synchronized QueueView create(MessageQueueSettings settings) {
         failIfAsked();
-        return view(registry.create(settings));
+        return view(Registries.create(registry, settings));
     }
 
     @Override

@@ -71,7 +71,7 @@ class GeneratedImportsIT {
             try (InProcessService service = InProcessService.start(directory, imported);
                     End atSite = new End("site", site);
                     End inCloud = new End("cloud", cloud)) {
-                ConfigurationLoader.ofFile(directory.resolve("bridges.conf"), name -> null)
+                ConfigurationLoader.ofFile(directory.resolve("bridges.conf"), null, name -> null)
                         .bridges()
                         .keySet()
                         .forEach(service.status()::awaitOk);

@@ -197,7 +197,7 @@ class CommandLineTest {
                         "b.conf:7: address b.example.com c.example.com:1884: WARNING: only the first address",
                         "b.conf:10: bridge_protocol_version mqttv311: WARNING: bidirectional topics need MQTT 5")
                 .doesNotContain("password a \"b\"");
-        Configuration configuration = ConfigurationLoader.ofFile(Path.of(file(imported)), name -> null);
+        Configuration configuration = ConfigurationLoader.ofFile(Path.of(file(imported)), null, name -> null);
         assertThat(configuration.remotes()).containsOnlyKeys("cloud", "2nd-one");
         assertThat(configuration.remotes().get("cloud"))
                 .extracting(remote -> remote.password().value())

@@ -39,7 +39,7 @@ class HandwrittenConfigurationTest {
 
     private Configuration load(String settings) throws IOException {
         return ConfigurationLoader.ofFile(
-                Files.writeString(directory.resolve("c.conf"), BASE + settings), name -> null);
+                Files.writeString(directory.resolve("c.conf"), BASE + settings), null, name -> null);
     }
 
     @ParameterizedTest
@@ -147,7 +147,7 @@ class HandwrittenConfigurationTest {
         Path file = Files.writeString(
                 directory.resolve("c.json"), "{\n\"local\": {\n\"username\": \"a\",\n\"username\": \"b\"}}");
 
-        assertThat(ConfigurationLoader.ofFile(file, name -> null).notices())
+        assertThat(ConfigurationLoader.ofFile(file, null, name -> null).notices())
                 .map(Notice::text)
                 .singleElement()
                 .asString()
@@ -160,7 +160,7 @@ class HandwrittenConfigurationTest {
         Path file =
                 Files.writeString(directory.resolve("cr.conf"), ("# Site 7\n" + BASE).replace('\n', '\r') + appended);
 
-        assertThat(ConfigurationLoader.ofFile(file, name -> null)).isEqualTo(load(""));
+        assertThat(ConfigurationLoader.ofFile(file, null, name -> null)).isEqualTo(load(""));
     }
 
     @Test
@@ -181,7 +181,7 @@ class HandwrittenConfigurationTest {
     void explainsAnUnquotedHashInYaml() throws IOException {
         Path file = Files.writeString(directory.resolve("c.yaml"), "bridges:\n  b:\n    filter_topic: #\n");
 
-        assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, name -> null))
+        assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, null, name -> null))
                 .hasMessageContaining("put a # in quotes");
     }
 

@@ -157,7 +157,7 @@ class AclWarningsTest {
         Random random = new Random(seed);
         String rules = IntStream.range(0, 6).mapToObj(any -> rule(random)).collect(Collectors.joining("\n"));
         String text = "listener { enabled = true, %s, rules = [%s] }".formatted(settings, rules);
-        return ConfigurationLoader.ofFile(Files.writeString(directory.resolve("a.conf"), text), name -> null);
+        return ConfigurationLoader.ofFile(Files.writeString(directory.resolve("a.conf"), text), null, name -> null);
     }
 
     private static String rule(Random random) {

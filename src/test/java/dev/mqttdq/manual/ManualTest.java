@@ -102,7 +102,7 @@ class ManualTest {
                             .replaceAll("/etc/[\\w/-]+\\.key", keys.key().toString())
                             .replaceAll("/run/secrets/[\\w-]+", token.toString());
                     Path file = Files.writeString(directory.resolve("example.conf"), text);
-                    assertThatCode(() -> ConfigurationLoader.ofFile(file, variable -> "{noop}secret"))
+                    assertThatCode(() -> ConfigurationLoader.ofFile(file, null, variable -> "{noop}secret"))
                             .doesNotThrowAnyException();
                 }));
     }

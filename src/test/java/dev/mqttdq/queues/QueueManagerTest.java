@@ -41,6 +41,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -121,7 +122,7 @@ class QueueManagerTest {
     private void openManager() {
         Engine engine = new DiskEngine(configurations.current(), InstantSource.system());
         QueueContext parts = new QueueContext(
-                QueueRegistry.open(engine.catalog(), configurations.current().queues()),
+                QueueRegistry.open(engine.catalog(), configurations.current().queues(), Map.of()),
                 new QueueStores(
                         engine,
                         new PartitionQueues(

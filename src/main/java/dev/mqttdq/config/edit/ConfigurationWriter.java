@@ -146,10 +146,6 @@ public final class ConfigurationWriter {
      * @throws InvalidConfigurationException with all problems
      * @throws ConflictException if that is outdated, or the file has a change that is not active
      */
-    public Change preview(String text, Optional<String> expected) {
-        return preview(text, expected, Mode.REPLACE);
-    }
-
     public Change preview(String text, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);
@@ -212,10 +208,6 @@ public final class ConfigurationWriter {
      *
      * @throws NotWritableException if there is no file, or it is read-only
      */
-    public Change write(String text, Optional<String> expected) {
-        return write(text, expected, Mode.REPLACE);
-    }
-
     public Change write(String text, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);

@@ -138,13 +138,9 @@ public final class ConfigurationLoader {
     /**
      * Loads a file without the Spring environment.
      *
+     * @param node the site's node name; null selects the one that the service would have
      * @throws InvalidConfigurationException with all problems
      */
-    public static Configuration ofFile(Path file, Function<String, @Nullable String> variables) {
-        return ofFile(file, null, variables);
-    }
-
-    /** Loads a file for the site with this node name; null selects the name that the service would have. */
     public static Configuration ofFile(Path file, @Nullable String node, Function<String, @Nullable String> variables) {
         Map<String, Object> properties = new HashMap<>();
         properties.computeIfAbsent(

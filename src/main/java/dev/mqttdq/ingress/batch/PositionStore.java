@@ -77,11 +77,6 @@ public final class PositionStore {
         hold();
     }
 
-    /** The key of the snapshot. Without it, a bridge's other documents are ignored. */
-    public static String documentKey(String bridge) {
-        return PositionLog.snapshotKey(bridge);
-    }
-
     /** Deletes all documents of a bridge. Blocks. */
     public static void delete(Catalog catalog, String bridge) {
         PositionLog.delete(catalog, bridge);

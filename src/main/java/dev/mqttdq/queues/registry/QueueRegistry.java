@@ -87,12 +87,11 @@ public final class QueueRegistry implements RuntimeWarnings {
         configured(configured);
     }
 
-    /** Loads the registry; nothing is written until there is something to store. */
-    public static QueueRegistry open(Catalog catalog, MessageQueuesSettings configured) {
-        return open(catalog, configured, Map.of());
-    }
-
-    /** @param templates see {@link Configuration#templates} */
+    /**
+     * Loads the registry; nothing is written until there is something to store.
+     *
+     * @param templates see {@link Configuration#templates}
+     */
     public static QueueRegistry open(Catalog catalog, MessageQueuesSettings configured, Map<String, Object> templates) {
         // The ID must be valid as a directory name, and in a client ID for an old broker.
         return new QueueRegistry(
@@ -169,11 +168,6 @@ public final class QueueRegistry implements RuntimeWarnings {
     @Override
     public List<String> unappliedSettings() {
         return conflicts;
-    }
-
-    public QueueDefinition create(MessageQueueSettings settings) {
-        return createAll(additions -> additions.add(settings, count -> Optional.empty()))
-                .get(0);
     }
 
     /** Collects the queues of one {@link #createAll}. */

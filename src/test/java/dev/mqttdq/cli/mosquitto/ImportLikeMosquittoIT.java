@@ -57,6 +57,7 @@ class ImportLikeMosquittoIT {
                     Files.writeString(
                             directory.resolve("out.conf"),
                             MosquittoImport.convert(Files.write(directory.resolve("m.conf"), lines))),
+                    null,
                     name -> null);
 
             try (Mosquitto site =

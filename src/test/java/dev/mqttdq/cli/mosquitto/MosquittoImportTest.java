@@ -41,7 +41,7 @@ class MosquittoImportTest {
 
     private Configuration load(String text) throws IOException {
         Configuration loaded = ConfigurationLoader.ofFile(
-                Files.writeString(directory.resolve("out.conf"), convert(text)), name -> null);
+                Files.writeString(directory.resolve("out.conf"), convert(text)), null, name -> null);
         assertThat(loaded.notices().toString()).as(text).doesNotContain("no effect");
         return loaded;
     }
@@ -374,12 +374,12 @@ class MosquittoImportTest {
         String both = convert(BRIDGE + "topic a/# both 2") + "remotes.hq.require_site_tags = false\n";
         Path file = directory.resolve("out.conf");
 
-        assertThat(ConfigurationLoader.ofFile(Files.writeString(file, both), name -> null)
+        assertThat(ConfigurationLoader.ofFile(Files.writeString(file, both), null, name -> null)
                         .bridges())
                 .hasSize(2);
         for (String change : List.of("bridges.hq-in.site = other", "local.require_site_tags = false")) {
             Files.writeString(file, both + change);
-            assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, name -> null))
+            assertThatThrownBy(() -> ConfigurationLoader.ofFile(file, null, name -> null))
                     .hasMessageContaining("must not create a loop");
         }
     }
@@ -395,7 +395,7 @@ class MosquittoImportTest {
             })
     void importAndCheckRecognizeTheBridgesOfEmqx(String lines) {
         assertThatThrownBy(() -> convert(lines)).hasMessageContainingAll("format of EMQX", "from-emqx.md");
-        assertThatThrownBy(() -> ConfigurationLoader.ofFile(directory.resolve("m.conf"), name -> null))
+        assertThatThrownBy(() -> ConfigurationLoader.ofFile(directory.resolve("m.conf"), null, name -> null))
                 .hasMessageContainingAll("format of EMQX", "from-emqx.md");
     }
 }

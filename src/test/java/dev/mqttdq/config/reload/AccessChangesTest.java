@@ -54,6 +54,6 @@ class AccessChangesTest {
 
     private Listener load(String settings) throws IOException {
         Path file = Files.writeString(directory.resolve("a.conf"), "listener { " + settings + " }");
-        return ConfigurationLoader.ofFile(file, name -> null).queues().listener();
+        return ConfigurationLoader.ofFile(file, null, name -> null).queues().listener();
     }
 }

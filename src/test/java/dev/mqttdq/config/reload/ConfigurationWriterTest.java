@@ -11,6 +11,7 @@ import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.edit.ConfigurationWriter;
+import dev.mqttdq.config.edit.ConfigurationWriter.Mode;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
@@ -69,7 +70,7 @@ class ConfigurationWriterTest {
         fixture.service.properties().addListener((before, after, diff) -> applied.add(diff));
         String text = PRESENT.replace("# mine", "# yours").replace("up/", "down/");
 
-        ConfigurationWriter.Change change = fixture.writer.write(text, Optional.of("1"));
+        ConfigurationWriter.Change change = fixture.writer.write(text, Optional.of("1"), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(2);
         assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.SENDING_ONLY));
@@ -87,9 +88,9 @@ class ConfigurationWriterTest {
         Configuration before = fixture.service.current();
         String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
 
-        fixture.writer.write("local.keepalive_s = 31", Optional.empty(), ConfigurationWriter.Mode.PATCH);
+        fixture.writer.write("local.keepalive_s = 31", Optional.empty(), Mode.PATCH);
         assertThat(fixture.service.current().queues()).isEqualTo(before.queues());
-        fixture.writer.write(shown.replace("up/", "down/"), Optional.empty());
+        fixture.writer.write(shown.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
         assertThat(fixture.service.current().queues().declared())
                 .containsKey("results")
                 .isEqualTo(before.queues().declared());
@@ -101,7 +102,10 @@ class ConfigurationWriterTest {
         String without = "listener.password_file = \"%s\"\n".formatted(passwords);
         Fixture fixture = start("c.conf", without + "listener.users { pump = \"{noop}a\", fan = \"{noop}b\" }");
 
-        assertThat(fixture.writer.preview(without, Optional.empty()).notices().toString())
+        assertThat(fixture.writer
+                        .preview(without, Optional.empty(), Mode.REPLACE)
+                        .notices()
+                        .toString())
                 .contains("but pump can still log in through listener.password_file")
                 .doesNotContain("other instances");
     }
@@ -118,8 +122,8 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", "listener.password_file = \"%s\"\n".formatted(passwords));
 
         assertThat(List.of(
-                        fixture.writer.preview(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH),
-                        fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH)))
+                        fixture.writer.preview(patch, Optional.empty(), Mode.PATCH),
+                        fixture.writer.write(patch, Optional.empty(), Mode.PATCH)))
                 .allSatisfy(change -> assertThat(change.notices().toString())
                         .contains("but pump can still log in through listener.password_file"));
     }
@@ -133,12 +137,12 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", users);
 
         assertThat(fixture.writer
-                        .preview(users + PRESENT, Optional.empty())
+                        .preview(users + PRESENT, Optional.empty(), Mode.REPLACE)
                         .notices()
                         .toString())
                 .doesNotContain("other instances");
         assertThat(fixture.writer
-                        .write("listener.users.fan = \"{noop}b\"", Optional.empty())
+                        .write("listener.users.fan = \"{noop}b\"", Optional.empty(), Mode.REPLACE)
                         .notices()
                         .toString())
                 .contains("pump can still log in at the other instances");
@@ -152,7 +156,7 @@ class ConfigurationWriterTest {
         Map<String, Object> shown = EffectiveConfiguration.of(fixture.service.state());
         String json = ConfigFileFormats.render("x.json", shown).replace("up/", "down/");
 
-        ConfigurationWriter.Change change = fixture.writer.write(json, Optional.empty());
+        ConfigurationWriter.Change change = fixture.writer.write(json, Optional.empty(), Mode.REPLACE);
 
         assertThat(change.diff()).isEqualTo(new ConfigurationDiff(Map.of("b", Kind.SENDING_ONLY), false));
         assertThat(fixture.service.current().remotes()).isEqualTo(before.remotes());
@@ -174,7 +178,7 @@ class ConfigurationWriterTest {
         fixture.writer.write("""
                 remotes.plain { server = h, username = v, password = "******" }
                 remotes.spring { server = h, username = v, password = "******" }
-                """, Optional.empty());
+                """, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
                 .extracting(
@@ -208,7 +212,7 @@ class ConfigurationWriterTest {
          "bridges": {
            "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
            "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "keepalive_s": 60, "queue": {"max_age": 604800000}}}}
-        """, Optional.empty());
+        """, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file)
                 .content()
@@ -223,7 +227,8 @@ class ConfigurationWriterTest {
 
         assertThatThrownBy(() -> fixture.writer.write(
                         "remotes.r { server = h, fallback_servers = [\"other:1\"], username = u, password = \"******\" }",
-                        Optional.empty()))
+                        Optional.empty(),
+                        Mode.REPLACE))
                 .hasMessageContaining("remotes.r.password: must be entered again");
     }
 
@@ -231,7 +236,8 @@ class ConfigurationWriterTest {
     void anEditDoesNotSpreadThroughASubstitution() {
         Fixture fixture = start("c.conf", "# kept\nremotes.a.server = one\nremotes.b.server = ${remotes.a.server}\n");
 
-        fixture.writer.write("{generation: 1, remotes: {a: {server: two}, b: {server: one}}}", Optional.empty());
+        fixture.writer.write(
+                "{generation: 1, remotes: {a: {server: two}, b: {server: one}}}", Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
                 .extracting(BrokerSettings::server)
@@ -250,7 +256,8 @@ class ConfigurationWriterTest {
                 """);
         MessageQueuesSettings before = fixture.service.current().queues();
 
-        ConfigurationWriter.Change change = fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty());
+        ConfigurationWriter.Change change =
+                fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
 
         assertThat(change.diff().queues()).isFalse();
         assertThat(fixture.service.current().queues()).isEqualTo(before);
@@ -269,7 +276,7 @@ class ConfigurationWriterTest {
         String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
         assertThat(shown).contains("******").doesNotContain("hunter2");
 
-        fixture.writer.write(shown, Optional.empty());
+        fixture.writer.write(shown, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().queues()).isEqualTo(before);
         assertThat(fixture.file).content().contains("{noop}hunter2").doesNotContain("******");
@@ -294,10 +301,10 @@ class ConfigurationWriterTest {
         String edit = fixture.service.versions().fingerprint();
         String form = "{generation: 1, remotes: {q: {server: h}}, bridges: {}}";
 
-        assertThatThrownBy(() -> fixture.writer.write(form, Optional.of(fixture.writer.tag())))
+        assertThatThrownBy(() -> fixture.writer.write(form, Optional.of(fixture.writer.tag()), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.ConflictException.class)
                 .hasMessageContaining("Fix the problems");
-        assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", Optional.empty()))
+        assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class);
         assertThat(fixture.service.versions().fingerprint()).isEqualTo(edit);
         assertThat(fixture.service.current()).isEqualTo(before);
@@ -312,15 +319,13 @@ class ConfigurationWriterTest {
                 """);
         String added = "{generation: 1, listener: {users: {b: \"{noop}y\"}}}";
 
-        assertThat(fixture.writer.preview(added, Optional.empty()).removed())
+        assertThat(fixture.writer.preview(added, Optional.empty(), Mode.REPLACE).removed())
                 .containsExactly("listener.port", "listener.rules", "listener.users.a");
         assertThat(fixture.writer
-                        .preview("queues.max_queue_count = 5", Optional.empty())
+                        .preview("queues.max_queue_count = 5", Optional.empty(), Mode.REPLACE)
                         .removed())
                 .containsExactly("queues.declare.q");
-        assertThat(fixture.writer
-                        .write(added, Optional.empty(), ConfigurationWriter.Mode.MERGE)
-                        .removed())
+        assertThat(fixture.writer.write(added, Optional.empty(), Mode.MERGE).removed())
                 .isEmpty();
         assertThat(fixture.service.current().queues().listener().users()).containsOnlyKeys("a", "b");
     }
@@ -347,7 +352,8 @@ class ConfigurationWriterTest {
         });
         String text = PRESENT + "listener.port = 1900";
 
-        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty())).hasMessageContaining("is in use");
+        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty(), Mode.REPLACE))
+                .hasMessageContaining("is in use");
         assertThat(fixture.file).content().isEqualTo(PRESENT);
         Files.writeString(fixture.file, text);
         assertThat(fixture.service.reload().join().outcome()).isEqualTo(Reload.Outcome.REJECTED);
@@ -382,7 +388,7 @@ class ConfigurationWriterTest {
         Files.writeString(fixture.file, "{");
         String text = "remotes.q.server = h\nlocal {}\nqueues {}\n";
 
-        fixture.writer.write(text, Optional.empty());
+        fixture.writer.write(text, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file).content().isEqualTo(text);
     }
@@ -392,12 +398,12 @@ class ConfigurationWriterTest {
     void emptyTextStopsNoBridge(String text) {
         Fixture fixture = start("c.conf", PRESENT);
 
-        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty()))
+        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("bridges {}");
         assertThat(fixture.file).content().isEqualTo(PRESENT);
 
-        fixture.writer.write("bridges {}", Optional.empty());
+        fixture.writer.write("bridges {}", Optional.empty(), Mode.REPLACE);
         assertThat(fixture.service.current().bridges()).isEmpty();
     }
 
@@ -406,7 +412,9 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", PRESENT);
 
         assertThatThrownBy(() -> fixture.writer.write(
-                        "remotes.other { server = h, username = u, password = \"******\" }", Optional.empty()))
+                        "remotes.other { server = h, username = u, password = \"******\" }",
+                        Optional.empty(),
+                        Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("remotes.other.password: must not be ******");
         assertThat(fixture.file).content().isEqualTo(PRESENT);
@@ -434,7 +442,7 @@ class ConfigurationWriterTest {
                 """);
 
         String whole = text + (text.contains("outside") ? "" : "\nremotes.outside { server = near, username = v }");
-        assertThatThrownBy(() -> fixture.writer.preview(whole, Optional.empty()))
+        assertThatThrownBy(() -> fixture.writer.preview(whole, Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
                         refused -> assertThat(refused.problems())
@@ -452,12 +460,12 @@ class ConfigurationWriterTest {
         String present = "remotes.r { server = near, username = u, auth_method = M, " + key + " = token }";
         Fixture fixture = start("c.conf", present);
 
-        fixture.writer.write(present + "\nlocal.keepalive_s = 7", Optional.empty());
+        fixture.writer.write(present + "\nlocal.keepalive_s = 7", Optional.empty(), Mode.REPLACE);
         for (String text : List.of(
                 present.replace("near", "evil"),
                 present.replace("token", "\"/etc/shadow\""),
                 present + "\n" + present.replace("remotes.r", "remotes.new"))) {
-            assertThatThrownBy(() -> fixture.writer.preview(text, Optional.empty()))
+            assertThatThrownBy(() -> fixture.writer.preview(text, Optional.empty(), Mode.REPLACE))
                     .isInstanceOf(InvalidConfigurationException.class)
                     .hasMessageContaining("." + key + ": ");
         }
@@ -467,9 +475,12 @@ class ConfigurationWriterTest {
     void reenteringThePasswordAllowsAServerChange() {
         Fixture fixture = start("c.conf", "remotes.r { server = near, username = u, password = hunter2 }");
 
-        fixture.writer.write("remotes.r { server = far, username = u, password = hunter2 }", Optional.empty());
         fixture.writer.write(
-                "remotes.r { server = \"far:1883\", username = v, password = \"******\" }", Optional.empty());
+                "remotes.r { server = far, username = u, password = hunter2 }", Optional.empty(), Mode.REPLACE);
+        fixture.writer.write(
+                "remotes.r { server = \"far:1883\", username = v, password = \"******\" }",
+                Optional.empty(),
+                Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
                 .extracting(remote -> remote.password().value())
@@ -480,8 +491,8 @@ class ConfigurationWriterTest {
     void previewChangesNothing() {
         Fixture fixture = start("c.conf", PRESENT);
 
-        ConfigurationWriter.Change change =
-                fixture.writer.preview(PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), Optional.empty());
+        ConfigurationWriter.Change change = fixture.writer.preview(
+                PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), Optional.empty(), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(1);
         assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.OUTBOUND_ONLY));
@@ -499,11 +510,12 @@ class ConfigurationWriterTest {
     void refusesInvalidTextWithAllProblems() {
         Fixture fixture = start("c.conf", PRESENT);
 
-        assertThatThrownBy(() -> fixture.writer.write("bridges.b { pool_size = 0, x = 1 }", Optional.empty()))
+        assertThatThrownBy(() ->
+                        fixture.writer.write("bridges.b { pool_size = 0, x = 1 }", Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
                         refused -> assertThat(refused.problems()).hasSize(5));
-        assertThatThrownBy(() -> fixture.writer.preview("{", Optional.empty()))
+        assertThatThrownBy(() -> fixture.writer.preview("{", Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class);
         assertThat(fixture.file).content().isEqualTo(PRESENT);
         assertThat(fixture.service.state().isRejected()).isFalse();
@@ -524,7 +536,8 @@ class ConfigurationWriterTest {
             }
         });
 
-        ConfigurationWriter.Change change = fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty());
+        ConfigurationWriter.Change change =
+                fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(2);
         assertThat(change.notices()).contains(new Notice(Level.ERROR, "bridges.b: no space left"));
@@ -534,9 +547,9 @@ class ConfigurationWriterTest {
     @Test
     void rejectsAConcurrentChange() {
         Fixture fixture = start("c.conf", PRESENT);
-        fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.of("1"));
+        fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.of("1"), Mode.REPLACE);
 
-        assertThatThrownBy(() -> fixture.writer.write(PRESENT, Optional.of("1")))
+        assertThatThrownBy(() -> fixture.writer.write(PRESENT, Optional.of("1"), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.ConflictException.class)
                 .hasMessageContaining("but found 2-");
     }
@@ -555,7 +568,7 @@ class ConfigurationWriterTest {
         assertConflict(fixture, tag);
         assertConflict(fixture, Long.toString(fixture.service.state().generation()));
 
-        fixture.writer.write(PRESENT, Optional.of(fixture.writer.tag()));
+        fixture.writer.write(PRESENT, Optional.of(fixture.writer.tag()), Mode.REPLACE);
         assertThat(fixture.file).content().isEqualTo(PRESENT);
     }
 
@@ -569,14 +582,17 @@ class ConfigurationWriterTest {
         assertConflict(edited, tag);
         assertConflict(edited, "2");
         assertConflict(edited, "");
-        assertThat(edited.writer.preview(PRESENT, Optional.of("1")).generation())
+        assertThat(edited.writer
+                        .preview(PRESENT, Optional.of("1"), Mode.REPLACE)
+                        .generation())
                 .isEqualTo(1);
     }
 
     private static void assertConflict(Fixture fixture, String expected) {
         for (BiFunction<String, Optional<String>, ConfigurationWriter.Change> way :
                 List.<BiFunction<String, Optional<String>, ConfigurationWriter.Change>>of(
-                        fixture.writer::write, fixture.writer::preview)) {
+                        (text, tag) -> fixture.writer.write(text, tag, Mode.REPLACE),
+                        (text, tag) -> fixture.writer.preview(text, tag, Mode.REPLACE))) {
             assertThatThrownBy(() -> way.apply(PRESENT, Optional.of(expected)))
                     .isInstanceOf(ConfigurationWriter.ConflictException.class);
         }
@@ -587,14 +603,17 @@ class ConfigurationWriterTest {
         Fixture mounted = start("c.conf", PRESENT);
         Files.createDirectory(directory.resolve("..data"));
 
-        assertThatThrownBy(() -> mounted.writer.write(PRESENT, Optional.empty()))
+        assertThatThrownBy(() -> mounted.writer.write(PRESENT, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class)
                 .hasMessageContaining("ConfigMap");
-        assertThat(mounted.writer.preview(PRESENT, Optional.empty()).diff().isEmpty())
+        assertThat(mounted.writer
+                        .preview(PRESENT, Optional.empty(), Mode.REPLACE)
+                        .diff()
+                        .isEmpty())
                 .isTrue();
 
         Fixture fileless = start();
-        assertThatThrownBy(() -> fileless.writer.write("", Optional.empty()))
+        assertThatThrownBy(() -> fileless.writer.write("", Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class)
                 .hasMessageContaining("No configuration file is set (mqtt-dq.config-file)");
     }
@@ -623,10 +642,10 @@ class ConfigurationWriterTest {
                 listener.rules = [{ allow = true, topics = ["$queue/#"] }]
                 """;
         Fixture fixture = start("c.conf", present);
-        fixture.writer.preview(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH);
+        fixture.writer.preview(patch, Optional.empty(), Mode.PATCH);
         assertThat(fixture.file).hasContent(present);
 
-        fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH);
+        fixture.writer.write(patch, Optional.empty(), Mode.PATCH);
 
         Configuration expected =
                 start("expected.conf", present.replace(before, after)).service.current();
@@ -647,7 +666,7 @@ class ConfigurationWriterTest {
         String present = PRESENT + "remotes.token { server = s, username = \"u?token=1\" }";
         Fixture fixture = start("c.conf", present);
 
-        assertThatThrownBy(() -> fixture.writer.write(patch, Optional.empty(), ConfigurationWriter.Mode.PATCH))
+        assertThatThrownBy(() -> fixture.writer.write(patch, Optional.empty(), Mode.PATCH))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContainingAll(problem.split(" ", 2));
         assertThat(fixture.file).hasContent(present);

@@ -10,6 +10,7 @@ import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.edit.ConfigurationWriter;
+import dev.mqttdq.config.edit.ConfigurationWriter.Mode;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.validation.CredentialFiles;
 import java.io.IOException;
@@ -128,9 +129,9 @@ class SecretsByContentTest {
             String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(service.state()));
             assertThat(shown).doesNotContain(MARK);
 
-            assertThatThrownBy(() -> writer.write(shown.replace("far:", "other:"), Optional.empty()))
+            assertThatThrownBy(() -> writer.write(shown.replace("far:", "other:"), Optional.empty(), Mode.REPLACE))
                     .hasMessageContaining("must be entered again");
-            writer.write(shown.replace("up/", "down/"), Optional.empty());
+            writer.write(shown.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
 
             assertThat(service.current().remotes()).isEqualTo(before.remotes());
             assertThat(file).content().contains(MARK, "down/").doesNotContain("******");

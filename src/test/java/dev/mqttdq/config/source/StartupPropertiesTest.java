@@ -33,8 +33,8 @@ class StartupPropertiesTest {
 
     @Test
     void everySectionButTheEngineIsHotReloaded(@TempDir Path directory) throws IOException {
-        Configuration defaults =
-                ConfigurationLoader.ofFile(Files.writeString(directory.resolve("a.conf"), "bridges {}"), name -> null);
+        Configuration defaults = ConfigurationLoader.ofFile(
+                Files.writeString(directory.resolve("a.conf"), "bridges {}"), null, name -> null);
 
         assertThat(EffectiveConfiguration.all(defaults, Map.of()).keySet())
                 .filteredOn(

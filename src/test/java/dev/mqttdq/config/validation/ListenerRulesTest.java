@@ -36,6 +36,7 @@ class ListenerRulesTest {
                 .replace("PEER", "ssl { cacertfile = ca, verify = verify_peer }");
         return ConfigurationLoader.ofFile(
                 Files.writeString(directory.resolve("a.conf"), SITE + text),
+                null,
                 name -> name.equals("EMQXDQ_BLANK") ? "" : null);
     }
 
@@ -144,7 +145,7 @@ class ListenerRulesTest {
                   users: {0017: "%1$s", 15: "%1$s", no: "%1$s"}
                 """.formatted(HASH));
 
-        Configuration configuration = ConfigurationLoader.ofFile(file, name -> null);
+        Configuration configuration = ConfigurationLoader.ofFile(file, null, name -> null);
 
         assertThat(configuration.queues().listener().users()).containsOnlyKeys("0017", "15", "no");
         assertThat(configuration.notices()).anyMatch(notice -> notice.text().contains("line 1 as '8'"));

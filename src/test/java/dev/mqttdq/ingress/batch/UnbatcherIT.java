@@ -160,11 +160,11 @@ class UnbatcherIT {
     @ValueSource(booleans = {false, true})
     void aDelayedBatchStaysReplacedAfterARestart(boolean crashed) throws InterruptedException {
         receive("site", true, null, 0, List.of("locked"));
-        byte[] before = catalog.read(PositionStore.documentKey("b")).orElseThrow();
+        byte[] before = catalog.read(PositionLog.snapshotKey("b")).orElseThrow();
         receive("site", true, null, 2, List.of("closed"));
         unbatcher.stop();
         if (crashed) {
-            catalog.write(PositionStore.documentKey("b"), before, Catalog.Durability.DURABLE);
+            catalog.write(PositionLog.snapshotKey("b"), before, Catalog.Durability.DURABLE);
         }
         startUnbatcher();
 

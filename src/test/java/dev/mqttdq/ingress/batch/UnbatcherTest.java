@@ -135,10 +135,10 @@ class UnbatcherTest {
 
     /** Stores a second message, and leaves the catalog as a crash before its write would. */
     private void crashBeforeSaving() throws InterruptedException {
-        byte[] saved = catalog.read(PositionStore.documentKey("b")).orElseThrow();
+        byte[] saved = catalog.read(PositionLog.snapshotKey("b")).orElseThrow();
         await(receive(1, "second"));
         unbatcher.stop();
-        catalog.write(PositionStore.documentKey("b"), saved, Catalog.Durability.DURABLE);
+        catalog.write(PositionLog.snapshotKey("b"), saved, Catalog.Durability.DURABLE);
     }
 
     @Test

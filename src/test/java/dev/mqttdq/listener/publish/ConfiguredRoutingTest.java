@@ -8,6 +8,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.queues.registry.Registries;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.OneInstance;
@@ -39,7 +40,7 @@ class ConfiguredRoutingTest {
     @BeforeEach
     void start(@TempDir Path directory) {
         load("");
-        registry = QueueRegistry.open(new DiskCatalog(directory), configuration.queues());
+        registry = QueueRegistry.open(new DiskCatalog(directory), configuration.queues(), Map.of());
         routing = new ConfiguredRouting(
                 () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
     }
@@ -73,7 +74,7 @@ class ConfiguredRoutingTest {
         load(AUDIT);
         MessageQueueSettings audit = configuration.queues().declared().get("audit");
         load("bridges.up.exclude_topic = [\"devices/debug\"]");
-        registry = QueueRegistry.open(shared, configuration.queues());
+        registry = QueueRegistry.open(shared, configuration.queues(), Map.of());
         routing = new ConfiguredRouting(
                 () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
 
@@ -86,7 +87,7 @@ class ConfiguredRoutingTest {
         assertPublishersWait();
 
         disk.delete(QueueRegistry.KEY);
-        QueueRegistry.open(disk, configuration.queues()).create(audit);
+        Registries.create(QueueRegistry.open(disk, configuration.queues(), Map.of()), audit);
         assertThat(registry.synchronize(false)).isTrue();
         routing.reportPort(true, null);
         assertThat(destinations()).containsExactly("bridge up", "queue audit");

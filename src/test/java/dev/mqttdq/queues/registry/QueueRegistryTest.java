@@ -47,8 +47,8 @@ class QueueRegistryTest {
 
     @Test
     void keepsCreatedQueuesAcrossARestart() {
-        QueueDefinition created = open().create(queue("b", "t/b"));
-        open().create(queue("a", "t/a"));
+        QueueDefinition created = Registries.create(open(), queue("b", "t/b"));
+        Registries.create(open(), queue("a", "t/a"));
 
         assertThat(created).isEqualTo(new QueueDefinition(queue("b", "t/b"), "id-1", false));
         assertThat(open().all())
@@ -81,7 +81,7 @@ class QueueRegistryTest {
                         7),
                 CONFIGURED);
 
-        open().create(settings);
+        Registries.create(open(), settings);
 
         assertThat(open().find("all"))
                 .get()
@@ -94,7 +94,7 @@ class QueueRegistryTest {
         MessageQueueSettings settings =
                 queue("x", "t/#").named("/t/#", queue("x", "t/#").topicFilter());
 
-        open().create(settings);
+        Registries.create(open(), settings);
 
         assertThat(open().find("/t/#"))
                 .get()
@@ -105,38 +105,38 @@ class QueueRegistryTest {
     @Test
     void aRecreatedQueueInheritsNothing() {
         QueueRegistry registry = open();
-        QueueDefinition first = registry.create(queue("a", "t"));
+        QueueDefinition first = Registries.create(registry, queue("a", "t"));
         assertThat(registry.delete("a")).isEqualTo(first);
 
-        assertThat(registry.create(queue("a", "other")).id()).isNotEqualTo(first.id());
+        assertThat(Registries.create(registry, queue("a", "other")).id()).isNotEqualTo(first.id());
     }
 
     @Test
     void rejectsADuplicateName() {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
 
-        refusal(() -> registry.create(queue("a", "u")), Kind.ALREADY_EXISTS);
+        refusal(() -> Registries.create(registry, queue("a", "u")), Kind.ALREADY_EXISTS);
     }
 
     @Test
     void rejectsQueuesBeyondTheMaximumCount() {
         QueueRegistry registry = open(configured(options(Switch.AUTO, 2), queue("declared", "t")));
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
 
-        refusal(() -> registry.create(queue("b", "t")), Kind.MAX_QUEUE_COUNT_REACHED)
+        refusal(() -> Registries.create(registry, queue("b", "t")), Kind.MAX_QUEUE_COUNT_REACHED)
                 .hasMessage("Queue limit reached: 2 message queues exist and max_queue_count is 2");
     }
 
     @Test
     void createsNothingWhileDisabled() {
-        refusal(() -> open(configured(options(Switch.OFF, 100))).create(queue("a", "t")), Kind.NOT_ENABLED);
+        refusal(() -> Registries.create(open(configured(options(Switch.OFF, 100))), queue("a", "t")), Kind.NOT_ENABLED);
     }
 
     @Test
     void updatesMutableSettings() {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
 
         registry.update(queue("a", "t", "max_deliveries", 3));
 
@@ -146,7 +146,7 @@ class QueueRegistryTest {
     @Test
     void refusesToChangeFilterAndFlag() {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
 
         refusal(() -> registry.update(queue("a", "u")), Kind.BAD_REQUEST)
                 .hasMessage("Topic filter is not allowed to be updated");
@@ -226,7 +226,7 @@ class QueueRegistryTest {
 
     @Test
     void aQueueThatIsDeclaredLaterKeepsItsMessages() {
-        open().create(queue("a", "t"));
+        Registries.create(open(), queue("a", "t"));
 
         assertThat(open(configured(DEFAULTS, queue("a", "t"))).all())
                 .containsExactly(new QueueDefinition(queue("a", "t"), "id-1", true));
@@ -234,11 +234,11 @@ class QueueRegistryTest {
 
     @Test
     void renamesAQueue() {
-        open().create(queue("a", "t"));
-        open().create(queue("taken", "t"));
+        Registries.create(open(), queue("a", "t"));
+        Registries.create(open(), queue("taken", "t"));
         refusal(() -> open().rename("a", "taken"), Kind.ALREADY_EXISTS);
         refusal(() -> open().rename("a", "$b"), Kind.BAD_REQUEST);
-        refusal(() -> open().create(queue("b", "t", "renamed_from", "a")), Kind.BAD_REQUEST);
+        refusal(() -> Registries.create(open(), queue("b", "t", "renamed_from", "a")), Kind.BAD_REQUEST);
 
         QueueDefinition renamed = open().rename("a", "b");
 
@@ -259,7 +259,7 @@ class QueueRegistryTest {
 
     @Test
     void aDeclarationDoesNotChangeFilterAndFlagOfAQueueThatExists() {
-        open().create(queue("a", "t"));
+        Registries.create(open(), queue("a", "t"));
 
         QueueRegistry registry =
                 open(configured(DEFAULTS, queue("a", "u", "is_lastvalue", false, "max_deliveries", 3)));
@@ -294,7 +294,7 @@ class QueueRegistryTest {
     @Test
     void cannotBeDisabledWhileQueuesExist() {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
 
         refusal(() -> registry.options(options(Switch.OFF, 100)), Kind.BAD_REQUEST);
 
@@ -305,7 +305,7 @@ class QueueRegistryTest {
 
     @Test
     void aDamagedFileIsMovedAsideAndStopsNothing() throws Exception {
-        open().create(queue("a", "t"));
+        Registries.create(open(), queue("a", "t"));
         String damaged = Files.readString(file()).substring(0, 40);
         Files.writeString(file(), damaged);
 
@@ -318,14 +318,14 @@ class QueueRegistryTest {
                 .contains("registry.json.1.damaged")
                 .contains("invalid JSON");
         assertThat(directory.resolve("registry.json.1.damaged")).hasContent(damaged);
-        registry.create(queue("b", "t"));
+        Registries.create(registry, queue("b", "t"));
         assertThat(open().all()).extracting(QueueDefinition::name).containsExactly("b", "declared");
     }
 
     @Test
     void keepsTheReadableQueuesOfADamagedFile() throws Exception {
-        open().create(queue("good", "t"));
-        open().create(queue("bad", "damage/me"));
+        Registries.create(open(), queue("good", "t"));
+        Registries.create(open(), queue("bad", "damage/me"));
         Files.writeString(file(), Files.readString(file()).replace("damage/me", "damage/#/me"));
 
         QueueRegistry registry = open();
@@ -338,7 +338,7 @@ class QueueRegistryTest {
 
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
-        open().create(queue("a", "t"));
+        Registries.create(open(), queue("a", "t"));
         Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 5"));
 
         assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 5", "registry.json");
@@ -357,7 +357,7 @@ class QueueRegistryTest {
         assertThat(jobs.waitsWhenFull()).isTrue();
         assertThat(jobs.unsubscribeGrace()).hasSeconds(30);
 
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
         registry.delete("commands");
         assertThat(file()).content().contains("\"version\" : 3");
         registry.delete("jobs");
@@ -372,7 +372,7 @@ class QueueRegistryTest {
         assertThat(commands.servesDevices()).isTrue();
         assertThat(commands.outcomeQueue()).isEqualTo("results");
 
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
         assertThat(file()).content().contains("\"version\" : 4");
         assertThat(open().find("commands").orElseThrow().settings()).isEqualTo(commands);
         registry.delete("commands");
@@ -386,7 +386,7 @@ class QueueRegistryTest {
         QueueRegistry registry = open();
         assertThat(registry.find("direct").orElseThrow().settings().source()).isEqualTo("listener");
 
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
         assertThat(file()).content().contains("\"version\" : 2");
         registry.delete("direct");
         assertThat(file()).content().contains("\"version\" : 1");
@@ -395,10 +395,10 @@ class QueueRegistryTest {
     @Test
     void aChangeThatCannotBeStoredIsNotApplied() throws Exception {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
         blockFile();
 
-        assertThatThrownBy(() -> registry.create(queue("b", "t"))).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> Registries.create(registry, queue("b", "t"))).isInstanceOf(StorageException.class);
         assertThatThrownBy(() -> registry.delete("a")).isInstanceOf(StorageException.class);
 
         assertThat(registry.all()).extracting(QueueDefinition::name).containsExactly("a");
@@ -407,14 +407,14 @@ class QueueRegistryTest {
     @Test
     void aConfigurationAppliesDespiteAStorageFailureAndIsStoredLater() throws Exception {
         QueueRegistry registry = open();
-        registry.create(queue("a", "t"));
+        Registries.create(registry, queue("a", "t"));
         blockFile();
 
         registry.configured(configured(DEFAULTS, queue("declared", "t")));
         String id = registry.find("declared").orElseThrow().id();
 
         unblockFile();
-        registry.create(queue("b", "t"));
+        Registries.create(registry, queue("b", "t"));
         assertThat(open(configured(DEFAULTS, queue("declared", "t"))).find("declared"))
                 .get()
                 .extracting(QueueDefinition::id)
@@ -424,7 +424,7 @@ class QueueRegistryTest {
     @Test
     void aQueueIsOnDiskOnlyOnceTheRegistryIs() throws Exception {
         QueueRegistry registry = open();
-        QueueDefinition made = registry.create(queue("a", "t"));
+        QueueDefinition made = Registries.create(registry, queue("a", "t"));
         blockFile();
         registry.configured(configured(DEFAULTS, queue("declared", "t")));
         QueueDefinition declared = registry.find("declared").orElseThrow();
@@ -449,7 +449,7 @@ class QueueRegistryTest {
         QueueRegistry registry = withQueues(400);
         Set<Long> sizes = new HashSet<>();
         for (int i = 0; i < 60; i++) {
-            registry.create(queue("later-" + i, "t"));
+            Registries.create(registry, queue("later-" + i, "t"));
             sizes.add(Files.size(file()));
         }
 
@@ -465,7 +465,7 @@ class QueueRegistryTest {
     @Test
     void additionsThatACrashLeavesBehindUndoNoLaterChange() throws IOException {
         QueueRegistry registry = withQueues(100);
-        registry.create(queue("old-name", "t"));
+        Registries.create(registry, queue("old-name", "t"));
         byte[] leftover = Files.readAllBytes(additions());
         registry.rename("old-name", "new-name");
         Files.write(additions(), leftover);
@@ -480,7 +480,7 @@ class QueueRegistryTest {
 
     @Test
     void readsTheAdditionsOfVersion3AndKeepsDamagedOnes() throws IOException {
-        open().create(queue("a", "t"));
+        Registries.create(open(), queue("a", "t"));
         Files.copy(Path.of("src/test/upgrade/queue-registry-3.json"), additions());
         assertThat(open().byName()).containsOnlyKeys("a", "commands", "jobs");
 
@@ -492,7 +492,7 @@ class QueueRegistryTest {
 
     @Test
     void reportsAnAdditionWhoseNameBelongsToAnotherQueue() throws IOException {
-        String id = open().create(queue("jobs", "t")).id();
+        String id = Registries.create(open(), queue("jobs", "t")).id();
         Path fixture = Path.of("src/test/upgrade/queue-registry-3.json");
         Files.copy(fixture, additions());
 
