@@ -156,9 +156,10 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             };
             refuse(refusal, null, refused.mqtt5());
         } else if (message.variableHeader() instanceof MqttConnectVariableHeader header) {
-            Refusal refusal = cause instanceof MqttIdentifierRejectedException
-                    ? Refusal.INVALID_CLIENT_ID
-                    : tooLong ? Refusal.PACKET_TOO_LARGE : Refusal.MALFORMED;
+            Refusal refusal = tooLong ? Refusal.PACKET_TOO_LARGE : Refusal.MALFORMED;
+            if (cause instanceof MqttIdentifierRejectedException) {
+                refusal = Refusal.INVALID_CLIENT_ID;
+            }
             refuse(refusal, null, header.version() == MqttVersion.MQTT_5.protocolLevel());
         } else {
             abort(tooLong ? "packet too large" : "malformed packet");

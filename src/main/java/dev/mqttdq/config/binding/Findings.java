@@ -37,10 +37,12 @@ public final class Findings {
     }
 
     public void refuse(String key, @Nullable Object value, String allowed) {
-        String text = value == null
-                ? null
-                : key.endsWith(".path") ? SecretText.maskedPath(value.toString()) : value.toString();
-        problems.add(new Problem(key, text == null ? null : shown(text), allowed));
+        if (value == null) {
+            problems.add(new Problem(key, null, allowed));
+            return;
+        }
+        String text = key.endsWith(".path") ? SecretText.maskedPath(value.toString()) : value.toString();
+        problems.add(new Problem(key, shown(text), allowed));
     }
 
     /** Adds a notice, which does not make the configuration invalid. */
