@@ -87,7 +87,9 @@ class ArchitectureTest {
             Map.entry("store.disk", List.of("DiskEngine", "MigrationMarker")),
             Map.entry("store.kafka", List.of("KafkaEngine", "KafkaImport")),
             Map.entry("ingress.session.monitor", List.of("SourceMonitor")),
-            Map.entry("ingress.session.stored", List.of("LocalSubscription", "Selection", "SessionStore")),
+            Map.entry(
+                    "ingress.session.stored",
+                    List.of("LocalSubscription", "Selection", "SessionCallbacks", "SessionStore")),
             Map.entry("egress.feed", List.of("DeliveryProblem", "SendGate", "SendingContext")),
             Map.entry("egress.send", List.of("RemotePublisher")),
             Map.entry("egress.batch", List.of()),

@@ -78,7 +78,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         drains = new OrphanDrains(context);
         copies = new OrphanCopies(context);
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
-        context.sessions().findMovesWith(moves::begin);
+        context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
         addMissing(followed());
         configurations.addListener(this);

@@ -158,8 +158,9 @@ final class MessageFilter {
         if (earlierFilters.matches(topic)) {
             // While configurations differ, an earlier filter may be the one that another instance wants. A queue at the
             // broker deletes an acknowledged message for all its consumers.
-            boolean needed =
-                    !sessions.mayUnsubscribe() || wanted.filter().hasBrokerQueue() || earlierFilters.hasBrokerQueue();
+            boolean needed = !sessions.callbacks().mayUnsubscribe()
+                    || wanted.filter().hasBrokerQueue()
+                    || earlierFilters.hasBrokerQueue();
             if (!needed) {
                 enqueued.drop(
                         DropReason.FILTER_REMOVED, topic, "its filter was removed, and has moved to no other bridge");

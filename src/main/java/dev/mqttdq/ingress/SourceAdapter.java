@@ -46,7 +46,7 @@ public abstract class SourceAdapter extends MessageProducerSupport {
         this.subscription = subscription;
         loop = runtime.loop();
         slowStorage = new RepeatedWarning(loop::nanoTime);
-        move = store.beginMove(subscription);
+        move = store.callbacks().beginMove(subscription);
         filter = new MessageFilter(subscription, store, move, enqueued, monitor, runtime);
         window = new CommitWindow(
                 loop,

@@ -119,9 +119,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                 () -> reconcileIn(times.retry()));
         sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
         handovers = new Handovers<>(ownership, runner);
-        sessions.unsubscribeOnlyIf(this::isAgreed);
+        sessions.callbacks().unsubscribeOnlyIf(this::isAgreed);
         sessions.followNodeName(configurations);
-        sessions.whenSaveFails(() -> loop.execute(this::scheduleRetry));
+        sessions.callbacks().whenSaveFails(() -> loop.execute(this::scheduleRetry));
         followed = configurations.current();
         clustered = followed.cluster().enabled();
     }

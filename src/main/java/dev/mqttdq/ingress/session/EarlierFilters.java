@@ -101,7 +101,9 @@ final class EarlierFilters {
             done.run();
             return;
         }
-        if (!store.mayUnsubscribe() || !move.awaited().isEmpty() || !store.revoke(subscription.clientId(), due)) {
+        if (!store.callbacks().mayUnsubscribe()
+                || !move.awaited().isEmpty()
+                || !store.revoke(subscription.clientId(), due)) {
             round.schedule(POLL, () -> unsubscribe(round, due, done));
             return;
         }

@@ -133,7 +133,7 @@ public final class BrokerDropWatch {
             createdSession = true;
             // The broker may have restarted with other settings.
             if (hasMosquittoCounter()) {
-                store.setKeepsBacklog(source.server(), false);
+                store.catchUp().setKeepsBacklog(source.server(), false);
             }
             counterFilter = null;
             isMosquitto = false;
@@ -285,7 +285,7 @@ public final class BrokerDropWatch {
         if (isEnabled()) {
             record(topic, payload, received);
             if (hasMosquittoCounter()) {
-                store.setKeepsBacklog(source.server(), true);
+                store.catchUp().setKeepsBacklog(source.server(), true);
             }
         }
         if (connection == null || unsubscribed || !isPersistent() || (isEnabled() && !isObservable())) {

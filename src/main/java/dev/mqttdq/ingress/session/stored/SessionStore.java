@@ -4,7 +4,6 @@ import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
 import java.util.ArrayList;
@@ -16,11 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,15 +62,8 @@ public final class SessionStore {
     /** The session that owns the only connection of a remote that allows just one, by the remote's key and server. */
     private final StoredProperties exclusive;
 
-    /** Not stored, because another broker may have the address after a restart. */
-    private final Set<String> serversKeepingBacklog = ConcurrentHashMap.newKeySet();
-
-    /** When each session was last seen without a backlog at its broker. Outlives a reload, but not a restart. */
-    private final Map<String, Long> keptUpAtNanos = new ConcurrentHashMap<>();
-
-    private volatile BooleanSupplier mayUnsubscribe = () -> true;
-    private volatile Function<LocalSubscription, TopicMove> moves = any -> TopicMove.NONE;
-    private volatile Runnable onSaveFailure = () -> {};
+    private final CatchUpState catchUp = new CatchUpState();
+    private final SessionCallbacks callbacks = new SessionCallbacks();
 
     /**
      * Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the
@@ -88,7 +77,7 @@ public final class SessionStore {
         // A session works without its entry; only a later change of its filter might not be noticed.
         Consumer<String> onFailure = reason -> {
             log.warn("Cannot save the broker sessions: {}", reason);
-            onSaveFailure.run();
+            callbacks.saveFailed();
         };
         legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
         exclusive = new StoredProperties(catalog, key + ".exclusive", EXCLUSIVE_VERSION, onFailure);
@@ -131,35 +120,17 @@ public final class SessionStore {
         return lines(key).stream().skip(BRIDGE + 1).map(SessionStore::filter).toList();
     }
 
-    /** Keeps the filters of other configurations subscribed while another instance may still want them. */
-    public void unsubscribeOnlyIf(BooleanSupplier agreed) {
-        mayUnsubscribe = agreed;
+    public SessionCallbacks callbacks() {
+        return callbacks;
     }
 
-    public boolean mayUnsubscribe() {
-        return mayUnsubscribe.getAsBoolean();
+    public CatchUpState catchUp() {
+        return catchUp;
     }
 
-    /** Whether a server is known to deliver the backlog of a filter after its UNSUBSCRIBE. */
+    /** See {@link CatchUpState#keepsBacklog}. */
     public boolean keepsBacklog(String server) {
-        return serversKeepingBacklog.contains(server);
-    }
-
-    /** Null if the session may have a backlog. */
-    public @Nullable Long keptUpAtNanos(String key) {
-        return keptUpAtNanos.get(key);
-    }
-
-    public void setKeptUpAtNanos(String key, @Nullable Long nanos) {
-        keptUpAtNanos.compute(key, (any, earlier) -> nanos);
-    }
-
-    public void setKeepsBacklog(String server, boolean keeps) {
-        if (keeps) {
-            serversKeepingBacklog.add(server);
-        } else {
-            serversKeepingBacklog.remove(server);
-        }
+        return catchUp.keepsBacklog(server);
     }
 
     /** Whether another session is in one of this session's share groups. */
@@ -181,15 +152,6 @@ public final class SessionStore {
     public void deferWritesWith(Executor delayed) {
         entries.deferWith(delayed);
         dropBaselines.deferWith(delayed);
-    }
-
-    public void findMovesWith(Function<LocalSubscription, TopicMove> finder) {
-        moves = finder;
-    }
-
-    /** Call it once for each inbound flow, on the thread that creates it. */
-    public TopicMove beginMove(LocalSubscription subscription) {
-        return subscription.source().isListener() ? TopicMove.NONE : moves.apply(subscription);
     }
 
     /** The filters that a server has granted to the sessions of a bridge, without their share group. */
@@ -257,11 +219,6 @@ public final class SessionStore {
      */
     public synchronized boolean retrySave() {
         return entries.retry();
-    }
-
-    /** @param task runs on any thread after a failed write, and must not block */
-    public void whenSaveFails(Runnable task) {
-        onSaveFailure = task;
     }
 
     /** Completes when all earlier changes of this session's entry are durable or have failed. */
@@ -424,7 +381,7 @@ public final class SessionStore {
     /** Removes a session that the broker has discarded. */
     public synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
-        keptUpAtNanos.remove(clientId);
+        catchUp.setKeptUpAtNanos(clientId, null);
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
         owners.release(clientId);
