@@ -6,14 +6,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +28,6 @@ public final class SessionEntries {
 
     private static final String SHARED_SUFFIX = ".shared";
     private static final int SHARED_VERSION = 1;
-
-    /** The QoS at the start of a granted filter's line. An unconfirmed filter has a question mark there. */
-    private static final Pattern GRANT = Pattern.compile("\n[012] ");
 
     private final Catalog catalog;
     private final String document;
@@ -73,24 +68,31 @@ public final class SessionEntries {
     }
 
     @Nullable
-    String get(String key) {
-        return document(key).get(key);
+    SessionEntry get(String key) {
+        String text = document(key).get(key);
+        return text == null ? null : SessionEntry.decode(text);
     }
 
-    /** @param value null to remove the entry */
-    synchronized void put(String key, @Nullable String value) {
-        String before = get(key);
-        if (value != null && onlyAdds(before, value)) {
-            document(key).putLazily(key, value);
+    /** @param entry null to remove it */
+    synchronized void put(String key, @Nullable SessionEntry entry) {
+        StoredProperties stored = document(key);
+        if (entry == null) {
+            stored.put(key, null);
+            return;
+        }
+        String before = stored.get(key);
+        String after = entry.encode();
+        if (onlyAdds(before, entry)) {
+            stored.putLazily(key, after);
         } else {
-            document(key).put(key, value);
+            stored.put(key, after);
         }
         // After any other change, the next lookup rebuilds the index.
-        if (value != null
-                && !value.equals(before)
-                && (before == null || bridgeOf(before).equals(bridgeOf(value)))
-                && modifications() == indexedModifications + 1) {
-            index(key, value);
+        boolean keepsBridge =
+                before == null || SessionEntry.decode(before).bridge().equals(entry.bridge());
+        boolean isOnlyChange = !after.equals(before) && modifications() == indexedModifications + 1;
+        if (keepsBridge && isOnlyChange) {
+            index(key, entry);
             indexedModifications++;
         }
     }
@@ -115,23 +117,24 @@ public final class SessionEntries {
         long now = modifications();
         if (now != indexedModifications) {
             keysByBridge.clear();
-            names().forEach(key -> index(key, Objects.requireNonNullElse(get(key), "")));
+            for (String key : names()) {
+                SessionEntry entry = get(key);
+                if (entry != null) {
+                    index(key, entry);
+                }
+            }
             indexedModifications = now;
         }
         return keysByBridge;
     }
 
-    private void index(String key, String entry) {
-        keysByBridge.computeIfAbsent(bridgeOf(entry), bridge -> new TreeSet<>()).add(key);
-    }
-
-    private static String bridgeOf(String entry) {
-        return entry.lines().skip(1).findFirst().orElse("");
+    private void index(String key, SessionEntry entry) {
+        keysByBridge.computeIfAbsent(entry.bridge(), bridge -> new TreeSet<>()).add(key);
     }
 
     /** Whether a change only adds a session or grants. If a crash undoes it, the session just subscribes again. */
-    private static boolean onlyAdds(@Nullable String before, String after) {
-        return before == null || before.equals(GRANT.matcher(after).replaceAll("\n? "));
+    private static boolean onlyAdds(@Nullable String before, SessionEntry after) {
+        return before == null || before.equals(after.revoking(any -> true).encode());
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session.stored;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.ingress.session.stored.SessionEntry.Filter;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
@@ -12,28 +13,24 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stored record of this instance's sessions at source brokers. Each entry holds the server, the bridge, and one
- * line with QoS and filter for each subscription. Without it, a session would keep collecting messages for a bridge or
- * filter that was removed while the service was stopped, and renaming a bridge or remote would abandon the session's
- * backlog. Thread-safe.
+ * The stored record of this instance's sessions at source brokers, with one {@link SessionEntry} for each. Without it,
+ * a session would keep collecting messages for a bridge or filter that was removed while the service was stopped, and
+ * renaming a bridge or remote would abandon the session's backlog. Thread-safe.
  */
 public final class SessionStore {
 
     private static final Logger log = LoggerFactory.getLogger(SessionStore.class);
-
-    /** The index of the bridge's line in an entry. */
-    private static final int BRIDGE = 1;
 
     /**
      * Version 1 had no line for the bridge. Versions 1 and 2 had no header, so each entry is recognized by its shape.
@@ -42,15 +39,6 @@ public final class SessionStore {
 
     private static final int PROTOCOLS_VERSION = 1;
     private static final int EXCLUSIVE_VERSION = 1;
-
-    /** The bridge of a version 1 entry, until one claims it by its client ID. */
-    private static final String UNCLAIMED = "";
-
-    /**
-     * Replaces the QoS of a filter that the broker has not granted. Every release then sees a difference, and
-     * subscribes again.
-     */
-    private static final String UNCONFIRMED = "? ";
 
     private final SessionEntries entries;
     private final DropBaselines dropBaselines;
@@ -82,7 +70,7 @@ public final class SessionStore {
         legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
         exclusive = new StoredProperties(catalog, key + ".exclusive", EXCLUSIVE_VERSION, onFailure);
         StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
-        main.migrate(SessionStore::migrate);
+        main.migrate(SessionEntry::migrate);
         entries = new SessionEntries(main, catalog, key, onFailure);
         indexSharedSessions();
     }
@@ -105,10 +93,10 @@ public final class SessionStore {
         for (String shared : entries.sharedNames()) {
             String clientId = SessionEntries.clientId(shared);
             for (String key : List.of(shared, clientId)) {
-                List<String> lines = lines(key);
-                if (lines.size() > BRIDGE) {
-                    index.computeIfAbsent(List.of(lines.get(0), clientId), any -> new HashMap<>())
-                            .put(key, lines.get(BRIDGE));
+                SessionEntry entry = entries.get(key);
+                if (entry != null) {
+                    index.computeIfAbsent(List.of(entry.server(), clientId), any -> new HashMap<>())
+                            .put(key, entry.bridge());
                 }
             }
         }
@@ -117,7 +105,7 @@ public final class SessionStore {
 
     /** Every filter to which this session may be subscribed. */
     public synchronized List<String> filters(String key) {
-        return lines(key).stream().skip(BRIDGE + 1).map(SessionStore::filter).toList();
+        return storedFilters(key).stream().map(Filter::onWire).toList();
     }
 
     public SessionCallbacks callbacks() {
@@ -138,7 +126,7 @@ public final class SessionStore {
         List<String> own = filters(subscription.clientId());
         return entries.names().stream()
                 .filter(key -> !key.equals(subscription.clientId()))
-                .filter(key -> isAt(subscription.source().server(), lines(key)))
+                .filter(key -> isAt(subscription.source().server(), key))
                 .flatMap(key -> filters(key).stream())
                 .anyMatch(filter -> filter.startsWith("$share/") && own.contains(filter));
     }
@@ -157,9 +145,9 @@ public final class SessionStore {
     /** The filters that a server has granted to the sessions of a bridge, without their share group. */
     public synchronized List<TopicFilter> grantedFilters(String bridge, String server) {
         List<String> granted = clientIds(bridge, server).stream()
-                .flatMap(key -> lines(key).stream().skip(BRIDGE + 1))
-                .filter(line -> !line.startsWith(UNCONFIRMED))
-                .map(SessionStore::filter)
+                .flatMap(key -> storedFilters(key).stream())
+                .filter(Filter::isGranted)
+                .map(Filter::onWire)
                 .toList();
         return LocalSubscription.withoutShareGroup(granted).all();
     }
@@ -204,7 +192,7 @@ public final class SessionStore {
      */
     public synchronized Optional<String> exclusiveClientId(BrokerSettings broker) {
         return Optional.ofNullable(exclusive.get(exclusiveKey(broker)))
-                .filter(key -> isAt(broker.server(), lines(key)))
+                .filter(key -> isAt(broker.server(), key))
                 .filter(owners::isOurs)
                 .map(SessionEntries::clientId);
     }
@@ -226,16 +214,6 @@ public final class SessionStore {
         return entries.flush(key);
     }
 
-    private static String migrate(String entry) {
-        List<String> lines = new ArrayList<>(entry.lines().toList());
-        // A subscription starts with a QoS and a space; a bridge's name never does.
-        if (lines.size() == BRIDGE || lines.size() > BRIDGE && lines.get(BRIDGE).matches("(?s)[012] .*")) {
-            lines.add(BRIDGE, UNCLAIMED);
-            return String.join("\n", lines) + "\n";
-        }
-        return entry;
-    }
-
     /**
      * Assigns the first of these version 1 sessions to a bridge, unless the bridge already has a session at this
      * server.
@@ -243,16 +221,17 @@ public final class SessionStore {
     synchronized void claimLegacy(String bridge, List<String> clientIds, String server) {
         if (of(bridge, server).isEmpty()) {
             clientIds.stream()
-                    .filter(clientId -> isOf(UNCLAIMED, clientId) && isAt(server, lines(clientId)))
+                    .filter(clientId -> isOf(SessionEntry.UNCLAIMED, clientId) && isAt(server, clientId))
                     .findFirst()
                     .ifPresent(clientId -> assign(clientId, bridge));
         }
     }
 
     private void assign(String clientId, String bridge) {
-        List<String> lines = new ArrayList<>(lines(clientId));
-        lines.set(BRIDGE, bridge);
-        put(clientId, lines);
+        SessionEntry entry = entries.get(clientId);
+        if (entry != null) {
+            put(clientId, entry.assignedTo(bridge));
+        }
     }
 
     /** The client ID of a bridge's session at this server. Sessions of its former name are first assigned to it. */
@@ -276,19 +255,19 @@ public final class SessionStore {
     /** The sessions of a bridge at a server; more than one only during a {@code SessionHandover}. */
     public synchronized List<String> clientIds(String bridge, String server) {
         return entries.keysOf(bridge).stream()
-                .filter(clientId -> isAt(server, lines(clientId)))
+                .filter(clientId -> isAt(server, clientId))
                 .sorted()
                 .toList();
     }
 
     /** Whether the broker should have this session. */
     public synchronized boolean exists(LocalSubscription subscription) {
-        return isAt(subscription.source().server(), lines(subscription.clientId()));
+        return isAt(subscription.source().server(), subscription.clientId());
     }
 
     /** Filters of an earlier configuration to which the session may still be subscribed. */
     public synchronized List<String> earlierFilters(LocalSubscription subscription) {
-        return earlierLines(subscription).stream().map(SessionStore::filter).toList();
+        return earlier(subscription).stream().map(Filter::onWire).toList();
     }
 
     /** This client ID, with a numeric suffix if another bridge already uses it. */
@@ -301,36 +280,41 @@ public final class SessionStore {
     }
 
     private boolean isOf(String bridge, String clientId) {
-        List<String> lines = lines(clientId);
-        return lines.size() > BRIDGE && lines.get(BRIDGE).equals(bridge);
+        SessionEntry entry = entries.get(clientId);
+        return entry != null && entry.bridge().equals(bridge);
     }
 
     /** A session at this server whose client ID contains this part; empty if {@code clientId} itself has a session. */
     synchronized Optional<String> knownBy(String part, String clientId, String server) {
-        return entries.get(clientId) != null
-                ? Optional.empty()
-                : entries.keysContaining(part).stream()
-                        .filter(known -> isAt(server, lines(known)))
-                        .findFirst();
+        if (entries.get(clientId) != null) {
+            return Optional.empty();
+        }
+        return entries.keysContaining(part).stream()
+                .filter(known -> isAt(server, known))
+                .findFirst();
     }
 
     /**
      * The filters that the broker has granted to this session for the configured QoS, and that need no new SUBSCRIBE.
      */
     public synchronized List<TopicFilter> confirmed(LocalSubscription subscription) {
-        List<String> lines = exists(subscription) ? lines(subscription.clientId()) : List.of();
+        List<Filter> stored = storedFilters(subscription);
         return subscription.filters().stream()
-                .filter(filter -> lines.contains(confirmedLine(subscription, filter)))
+                .filter(filter -> stored.contains(asGranted(subscription, filter)))
                 .toList();
     }
 
     /** Records that the broker has granted exactly these of the configured filters. */
     synchronized void confirm(LocalSubscription subscription, List<TopicFilter> granted) {
-        Stream<String> configured = subscription.filters().stream()
-                .map(filter -> granted.contains(filter)
-                        ? confirmedLine(subscription, filter)
-                        : UNCONFIRMED + subscription.onWire(filter));
-        save(subscription, Stream.concat(earlierLines(subscription).stream(), configured));
+        List<Filter> filters = new ArrayList<>(earlier(subscription));
+        for (TopicFilter filter : subscription.filters()) {
+            if (granted.contains(filter)) {
+                filters.add(asGranted(subscription, filter));
+            } else {
+                filters.add(Filter.unconfirmed(subscription.onWire(filter)));
+            }
+        }
+        save(subscription, filters);
     }
 
     /**
@@ -349,33 +333,30 @@ public final class SessionStore {
      * @return false if that is not durable yet; a restart could then rely on a subscription that no longer exists
      */
     public synchronized boolean revoke(String key, Collection<String> filters) {
-        List<String> lines = new ArrayList<>(lines(key));
-        if (lines.size() > BRIDGE + 1) {
-            lines.subList(BRIDGE + 1, lines.size())
-                    .replaceAll(line -> filters.contains(filter(line)) ? UNCONFIRMED + filter(line) : line);
-            put(key, lines);
+        SessionEntry entry = entries.get(key);
+        if (entry != null && !entry.filters().isEmpty()) {
+            put(key, entry.revoking(filters::contains));
         }
         return entries.ensureSaved();
     }
 
     /** Records that the session has exactly the configured filters. */
     public synchronized void confirmOnly(LocalSubscription subscription) {
-        save(subscription, subscribed(subscription));
+        List<Filter> configured = subscription.filters().stream()
+                .map(filter -> asGranted(subscription, filter))
+                .toList();
+        save(subscription, configured);
     }
 
     /** Removes the configured filters from the entry, before they are unsubscribed. */
     public synchronized void leaving(LocalSubscription subscription) {
-        save(subscription, earlierLines(subscription).stream());
+        save(subscription, earlier(subscription));
     }
 
-    private List<String> earlierLines(LocalSubscription subscription) {
-        List<String> lines = lines(subscription.clientId());
-        return isAt(subscription.source().server(), lines)
-                ? lines.stream()
-                        .skip(BRIDGE + 1)
-                        .filter(line -> !subscription.subscribedFilters().contains(filter(line)))
-                        .toList()
-                : List.of();
+    private List<Filter> earlier(LocalSubscription subscription) {
+        return storedFilters(subscription).stream()
+                .filter(filter -> !subscription.subscribedFilters().contains(filter.onWire()))
+                .toList();
     }
 
     /** Removes a session that the broker has discarded. */
@@ -391,51 +372,45 @@ public final class SessionStore {
     /** The sessions at this server whose bridges own none of these client IDs. */
     public synchronized List<String> others(Collection<String> clientIds, String server) {
         List<String> bridges = clientIds.stream()
-                .map(this::lines)
-                .filter(lines -> lines.size() > BRIDGE && isAt(server, lines))
-                .map(lines -> lines.get(BRIDGE))
+                .map(entries::get)
+                .filter(Objects::nonNull)
+                .filter(entry -> entry.server().equals(server))
+                .map(SessionEntry::bridge)
                 .toList();
         Set<String> used = new HashSet<>(clientIds);
         return entries.names().stream()
                 .filter(clientId -> !used.contains(clientId) && owners.isOurs(clientId))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
-                .filter(clientId -> isAt(server, lines(clientId)))
+                .filter(clientId -> isAt(server, clientId))
                 .sorted()
                 .toList();
     }
 
-    private static boolean isAt(String server, List<String> lines) {
-        return !lines.isEmpty() && lines.get(0).equals(server);
+    private boolean isAt(String server, String key) {
+        SessionEntry entry = entries.get(key);
+        return entry != null && entry.server().equals(server);
     }
 
-    private List<String> lines(String clientId) {
-        String value = entries.get(clientId);
-        return value == null ? List.of() : value.lines().toList();
+    private List<Filter> storedFilters(String key) {
+        SessionEntry entry = entries.get(key);
+        return entry == null ? List.of() : entry.filters();
     }
 
-    private static Stream<String> subscribed(LocalSubscription subscription) {
-        return subscription.filters().stream().map(filter -> confirmedLine(subscription, filter));
+    /** Empty if the session was at another server. */
+    private List<Filter> storedFilters(LocalSubscription subscription) {
+        return exists(subscription) ? storedFilters(subscription.clientId()) : List.of();
     }
 
-    private static String confirmedLine(LocalSubscription subscription, TopicFilter filter) {
-        return subscription.source().subscribeQos().value() + " " + subscription.onWire(filter);
+    private static Filter asGranted(LocalSubscription subscription, TopicFilter filter) {
+        return Filter.granted(subscription.source().subscribeQos(), subscription.onWire(filter));
     }
 
-    private static String filter(String line) {
-        return line.substring(2);
+    private void save(LocalSubscription subscription, List<Filter> filters) {
+        put(subscription.clientId(), new SessionEntry(subscription.source().server(), subscription.bridge(), filters));
     }
 
-    private void save(LocalSubscription subscription, Stream<String> subscribed) {
-        put(subscription.clientId(), entry(subscription, subscribed));
-    }
-
-    private static List<String> entry(LocalSubscription subscription, Stream<String> subscribed) {
-        return Stream.concat(Stream.of(subscription.source().server(), subscription.bridge()), subscribed)
-                .toList();
-    }
-
-    private void put(String clientId, List<String> lines) {
-        entries.put(clientId, String.join("\n", lines));
+    private void put(String clientId, SessionEntry entry) {
+        entries.put(clientId, entry);
         indexSharedSessions();
     }
 }

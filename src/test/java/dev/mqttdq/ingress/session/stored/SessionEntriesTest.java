@@ -9,6 +9,7 @@ import dev.mqttdq.store.disk.file.DiskCatalog;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -26,9 +27,14 @@ class SessionEntriesTest {
                 new StoredProperties(catalog, "s", 3, Assertions::fail), catalog, "s", Assertions::fail);
         Random random = new Random(1);
         for (int step = 0; step < 100; step++) {
-            entries.put(
-                    "c" + random.nextInt(4),
-                    random.nextInt(4) == 0 ? null : "server\nb" + random.nextInt(2) + "\n" + random.nextInt(2) + " t");
+            String changed = "c" + random.nextInt(4);
+            if (random.nextInt(4) == 0) {
+                entries.put(changed, null);
+            } else {
+                entries.put(
+                        changed,
+                        SessionEntry.decode("server\nb" + random.nextInt(2) + "\n" + random.nextInt(2) + " t"));
+            }
             if (random.nextBoolean()) {
                 assertThat(entries.keysContaining("c")).containsExactlyInAnyOrderElementsOf(entries.names());
                 assertThat(entries.keysOf("b0"))
@@ -54,15 +60,15 @@ class SessionEntriesTest {
         List<Runnable> delayed = new ArrayList<>();
         entries.deferWith(delayed::add);
 
-        entries.put("c0", "server\nq\n1 t");
-        entries.put("new", "server\nq\n? t");
-        assertThat(entries.get("c0")).endsWith("1 t");
+        entries.put("c0", SessionEntry.decode("server\nq\n1 t"));
+        entries.put("new", SessionEntry.decode("server\nq\n? t"));
+        assertThat(Objects.requireNonNull(entries.get("c0")).encode()).endsWith("1 t");
         assertThat(stored.get()).isEqualTo(many);
         assertThat(delayed).hasSize(1);
         delayed.get(0).run();
         assertThat(stored.get()).containsKey("new").containsEntry("c0", "server\nq\n1 t");
 
-        entries.put("c0", "server\nq\n? t");
+        entries.put("c0", SessionEntry.decode("server\nq\n? t"));
         assertThat(stored.get()).containsEntry("c0", "server\nq\n? t");
         assertThat(failures).isEmpty();
     }
