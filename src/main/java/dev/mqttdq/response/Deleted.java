@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The number of messages that a request deleted.
  *
- * @param inflight those that had been dispatched, so that a consumer may already have them
- * @param skipped selected messages that were not deleted, because they were in flight
- * @param topics those of the deleted messages by ID, if the request named IDs
+ * @param inflight Those that a consumer may already have; absent if 0
+ * @param skipped Selected messages that were not deleted, because they were in flight; absent if 0
+ * @param topics The topics of the deleted messages by ID, if the request named IDs
  */
 public record Deleted(
         long deleted,

@@ -10,9 +10,9 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The monitored sites.
  *
- * @param problem why the list may be outdated
- * @param counts sites by status
- * @param skipped unreadable status messages by reason
+ * @param problem Why no status messages are received; null while they are
+ * @param counts All sites by status, regardless of the filters
+ * @param skipped Unusable messages by reason: invalid, too_large or limit
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record FleetResponse(

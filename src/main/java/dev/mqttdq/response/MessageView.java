@@ -11,10 +11,10 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * A message, as the caller's payload rights allow.
  *
- * @param id absent in a tail
- * @param size of the whole payload
- * @param reason of a dead letter, like the three fields that follow
- * @param deliveredAt of a kept copy
+ * @param id Absent in a tail
+ * @param size Payload size in bytes
+ * @param reason Why the message was dead-lettered
+ * @param deliveredAt When a kept message was delivered
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -36,7 +36,7 @@ public record MessageView(
         @Nullable Instant givenUpAt,
         @Nullable Instant deliveredAt) {
 
-    /** @param correlationData in Base64 */
+    /** @param correlationData In Base64 */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Properties(

@@ -17,7 +17,7 @@ public record ReplayStatus(
         @Nullable String problem,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Replay replay) {
 
-    /** @param delivered null from release 0.4.0, which does not count deliveries */
+    /** @param delivered Messages that the remote has acknowledged; null from release 0.4.0 */
     public record Replay(
             Instant from,
             @Nullable Instant to,

@@ -7,7 +7,8 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The messages that a bridge delivered since the previous request.
  *
- * @param gap whether an unknown number of messages is missing
+ * @param gap Whether an unknown number of messages is missing, because the cursor has expired or an instance was
+ *     replaced or unreachable
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record TailResponse(

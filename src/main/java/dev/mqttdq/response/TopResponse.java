@@ -9,7 +9,7 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The heaviest topics of a bridge.
  *
- * @param continuous whether counting goes on without requests
+ * @param continuous Whether `traffic.count_topics` is set
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonPropertyOrder("counts")

@@ -14,9 +14,9 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The messages that a bridge has delivered, by topic. Bytes are those of the source topic and the payload.
  *
- * @param since when counting began
- * @param errorMessages the most by which any topic's message count is too low; 0 if all counts are exact
- * @param errorBytes the same for bytes
+ * @param since When counting began
+ * @param errorMessages The most by which a topic's message count is too low; 0 if all are exact
+ * @param errorBytes The same for bytes
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record TopicCounts(

@@ -10,11 +10,11 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The result of one probe.
  *
- * @param reason the cause and the next action; null if verified
- * @param sent messages that the source broker acknowledged
- * @param missing sent messages that were not seen at the destination
- * @param medianLatencyMs from publishing to first arrival; null if nothing arrived
- * @param firstHop null unless the probe tested the source broker, which then is its destination
+ * @param reason Why delivery was not verified, and the next action
+ * @param sent Messages that the source broker acknowledged
+ * @param missing Sent messages that were not seen at the destination
+ * @param medianLatencyMs From publishing to first arrival; null if nothing arrived
+ * @param firstHop Only with first_hop: the messages that the source broker kept, by QoS
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record Verification(

@@ -3,23 +3,32 @@ package dev.mqttdq.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.mqttdq.api.metrics.Series;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.response.ClusterStatus;
+import dev.mqttdq.response.Deleted;
 import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.FleetResponse;
 import dev.mqttdq.response.ListenerView;
+import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.QueueProblem;
+import dev.mqttdq.response.ReplayStatus;
+import dev.mqttdq.response.StatusResponse;
+import dev.mqttdq.response.TailResponse;
+import dev.mqttdq.response.TopResponse;
+import dev.mqttdq.response.Verification;
 import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.GroupView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.response.queue.QueuePage;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
@@ -89,7 +98,20 @@ class ApiDocumentsTest {
             Map.entry(ListenerView.class, "Listener"),
             Map.entry(ListenerView.Connection.class, "ListenerConnection"),
             Map.entry(ListenerView.LastRefusal.class, "ListenerRefusal"),
-            Map.entry(ListenerView.RefusedLogin.class, "RefusedLogin"));
+            Map.entry(ListenerView.RefusedLogin.class, "RefusedLogin"),
+            Map.entry(ClusterStatus.class, "Cluster"),
+            Map.entry(StatusResponse.class, "Status"),
+            Map.entry(QueuePage.class, "QueuePage"),
+            Map.entry(QueueGroups.class, "QueueGroups"),
+            Map.entry(MessagePage.class, "Messages"),
+            Map.entry(MessageView.class, "Message"),
+            Map.entry(Verification.class, "Verification"),
+            Map.entry(TopResponse.class, "TopTopics"),
+            Map.entry(TailResponse.class, "Tail"),
+            Map.entry(FleetResponse.class, "Fleet"),
+            Map.entry(FleetResponse.SiteRow.class, "Site"),
+            Map.entry(ReplayStatus.class, "Replay"),
+            Map.entry(Deleted.class, "Deleted"));
 
     private static final JsonMapper JSON = JsonMapper.builder().build();
     private static final ObjectWriter PRETTY = JSON.writer()
@@ -104,6 +126,10 @@ class ApiDocumentsTest {
     void openApiDocumentHasEverySnapshotField() throws IOException {
         JsonNode description = JSON.readTree(Files.readString(DESCRIPTION));
         SCHEMAS.forEach((type, name) -> describe(type, (ObjectNode) description.at("/components/schemas/" + name)));
+        // A bridge that keeps no copies responds with this field alone.
+        description.withArray("/components/schemas/Replay/required").removeAll().add("enabled");
+        // Only a tail omits it, and its messages have a schema of their own.
+        description.withArray("/components/schemas/Message/required").insert(0, "id");
         examples()
                 .forEach(example -> ((ObjectNode)
                                 description.at("/components/schemas/" + SCHEMAS.get(example.getClass())))
@@ -131,13 +157,11 @@ class ApiDocumentsTest {
         }
     }
 
-    /** Leaves what a type does not tell: patterns and names of reasons. */
+    /** Leaves what a type does not tell: patterns, limits and names of reasons. */
     private static void describe(Class<?> type, ObjectNode schema) {
         JsonNode before = schema.path("properties").deepCopy();
         ObjectNode properties = schema.putObject("properties");
         ArrayNode required = schema.putArray("required");
-        JsonInclude inclusion = type.getAnnotation(JsonInclude.class);
-        boolean nullsAreLeftOut = inclusion != null && inclusion.value() == Include.NON_NULL;
         JSON.acceptJsonFormatVisitor(type, new JsonFormatVisitorWrapper.Base() {
             @Override
             public JsonObjectFormatVisitor expectObjectFormat(JavaType object) {
@@ -148,28 +172,48 @@ class ApiDocumentsTest {
                         if (before.path(property.getName()) instanceof ObjectNode known) {
                             field.setAll(known);
                         }
-                        describe(property, field);
+                        describe(property.getType(), field);
                         describe(
                                 property.getMember().getDeclaringClass(),
                                 property.getMember().getName(),
                                 field);
-                        JsonInclude own = property.getAnnotation(JsonInclude.class);
-                        if (isNullable(property)
-                                && (nullsAreLeftOut || (own != null && own.value() == Include.NON_NULL))) {
+                        if (mayBeAbsent(type, property)) {
                             return;
                         }
                         required.add(property.getName());
-                        if (isNullable(property) && field.has("$ref")) {
-                            ArrayNode either = field.putArray("anyOf");
-                            either.addObject().set("$ref", field.remove("$ref"));
-                            either.addObject().put("type", "null");
-                        } else if (isNullable(property)) {
-                            field.putArray("type").add("string").add("null");
+                        if (isNullable(property)) {
+                            allowNull(field);
                         }
                     }
                 };
             }
         });
+    }
+
+    private static boolean mayBeAbsent(Class<?> type, BeanProperty property) {
+        JsonInclude inclusion = property.getAnnotation(JsonInclude.class);
+        if (inclusion == null) {
+            inclusion = type.getAnnotation(JsonInclude.class);
+        }
+        if (inclusion == null) {
+            return false;
+        }
+        return switch (inclusion.value()) {
+            case NON_NULL -> isNullable(property);
+            case NON_EMPTY, NON_DEFAULT -> true;
+            default -> false;
+        };
+    }
+
+    private static void allowNull(ObjectNode field) {
+        if (field.has("$ref")) {
+            ArrayNode either = field.putArray("anyOf");
+            either.addObject().set("$ref", field.remove("$ref"));
+            either.addObject().put("type", "null");
+        } else {
+            String type = field.path("type").asString();
+            field.putArray("type").add(type).add("null");
+        }
     }
 
     private static void describe(Class<?> type, String name, ObjectNode field) {
@@ -181,36 +225,45 @@ class ApiDocumentsTest {
         }
     }
 
-    private static void describe(BeanProperty property, ObjectNode field) {
-        Class<?> type = property.getType().getRawClass();
+    private static void describe(JavaType javaType, ObjectNode field) {
+        Class<?> type = javaType.getRawClass();
         if (type == int.class || type == Integer.class) {
-            field.put("type", "integer").put("minimum", 0);
-        } else if (type == long.class) {
+            field.put("type", "integer").putIfAbsent("minimum", field.numberNode(0));
+        } else if (type == long.class || type == Long.class) {
             count(field);
         } else if (type == double.class) {
             field.put("type", "number");
+        } else if (SCHEMAS.containsKey(type)) {
+            field.put("$ref", "#/components/schemas/" + SCHEMAS.get(type)).retain("$ref", "description");
         } else if (type.isRecord()) {
-            field.put("$ref", "#/components/schemas/" + SCHEMAS.get(type)).remove("type");
+            describe(type, field.put("type", "object"));
         } else if (type == boolean.class) {
             field.put("type", "boolean");
         } else if (type.isEnum()) {
             field.put("type", "string").set("enum", JSON.valueToTree(type.getEnumConstants()));
-        } else if (type == List.class && property.getType().getContentType().hasRawClass(String.class)) {
-            field.put("type", "array").putObject("items").put("type", "string");
         } else if (type == List.class) {
-            Class<?> item = property.getType().getContentType().getRawClass();
-            String items = item == MessageView.class ? "Message" : SCHEMAS.get(item);
-            field.put("type", "array").putObject("items").put("$ref", "#/components/schemas/" + items);
+            describeItems(javaType.getContentType(), field.put("type", "array").withObjectProperty("items"));
         } else if (type == Map.class) {
-            // Reasons that never occurred are absent.
-            count(field.put("type", "object").putObject("additionalProperties")).put("minimum", 1);
+            field.put("type", "object");
+            // A map with fixed keys lists them as properties.
+            if (!field.has("properties")) {
+                describe(javaType.getContentType(), field.withObjectProperty("additionalProperties"));
+            }
         } else {
             field.put("type", "string");
         }
     }
 
-    private static ObjectNode count(ObjectNode field) {
-        return field.put("type", "integer").put("format", "int64").put("minimum", 0);
+    /** Keeps a handwritten schema for items without a type, and for the messages of a tail. */
+    private static void describeItems(JavaType type, ObjectNode items) {
+        boolean untyped = type.hasRawClass(Object.class) || type.hasRawClass(JsonNode.class);
+        if (!untyped && !items.path("$ref").asString("").endsWith("/DeliveredMessage")) {
+            describe(type, items);
+        }
+    }
+
+    private static void count(ObjectNode field) {
+        field.put("type", "integer").put("format", "int64").putIfAbsent("minimum", field.numberNode(0));
     }
 
     private static boolean isNullable(BeanProperty property) {
