@@ -71,6 +71,16 @@ class PrometheusEndpointTest {
                 .anyMatch(line -> line.startsWith("emqx_bridge_mqtt_dq_uptime_seconds "));
     }
 
+    /** The name of a lambda's class contains an address, which changes with each start. */
+    @Test
+    void noSeriesIsNamedAfterALambda() throws Exception {
+        new Http(port).get(PluginApi.BASE + "/status");
+
+        assertThat(scrape().lines().filter(line -> line.startsWith("spring_security_filterchains_")))
+                .isNotEmpty()
+                .noneMatch(line -> line.contains("Lambda"));
+    }
+
     @Test
     void addsOurOwnSeries() throws Exception {
         bridges.are(bridge("a")

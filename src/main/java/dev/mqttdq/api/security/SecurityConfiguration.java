@@ -10,6 +10,7 @@ import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.catalog.Catalog;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.config.MeterFilter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.net.URLDecoder;
@@ -63,6 +64,16 @@ public class SecurityConfiguration {
     /** The content security policy: the web UI loads nothing from other origins. */
     private static final String PAGE_POLICY =
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+
+    /**
+     * Spring Security names two meters after the class of each filter. That of a lambda contains an address, so each
+     * start would create new series.
+     */
+    @Bean
+    static MeterFilter withoutMetersOfLambdas() {
+        return MeterFilter.deny(meter -> meter.getName().startsWith("spring.security.filterchains.")
+                && meter.getName().contains("$$Lambda"));
+    }
 
     @Bean
     SecurityFilterChain securityFilterChain(
