@@ -75,6 +75,13 @@ public class SecurityConfiguration {
                 && meter.getName().contains("$$Lambda"));
     }
 
+    /** The timer of the whole chain has the class of its last filter as a label. */
+    @Bean
+    static MeterFilter withoutAddressesOfLambdas() {
+        return MeterFilter.replaceTagValues(
+                "spring.security.reached.filter.name", name -> name.replaceFirst("[$][$]Lambda.*", ""));
+    }
+
     @Bean
     SecurityFilterChain securityFilterChain(
             HttpSecurity http,
