@@ -1,10 +1,10 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.Problem;
-import dev.mqttdq.config.RevocationLists;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Endpoint;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.tls.RevocationLists;
 import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.listener.transport.TlsEngines;
 import io.netty.channel.EventLoopGroup;

@@ -3,7 +3,7 @@ package dev.mqttdq.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.tls.PemFiles;
 import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;

@@ -1,6 +1,6 @@
 package dev.mqttdq.testkit;
 
-import dev.mqttdq.config.PemFiles;
+import dev.mqttdq.config.tls.PemFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;

@@ -1,6 +1,6 @@
 package dev.mqttdq.listener.transport;
 
-import dev.mqttdq.config.RevocationLists;
+import dev.mqttdq.config.tls.RevocationLists;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;

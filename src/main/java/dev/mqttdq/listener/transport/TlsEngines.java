@@ -1,11 +1,11 @@
 package dev.mqttdq.listener.transport;
 
-import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.RegularFile;
-import dev.mqttdq.config.RevocationLists;
-import dev.mqttdq.config.RevocationLists.RestartRequiredException;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.tls.PemFiles;
+import dev.mqttdq.config.tls.RevocationLists;
+import dev.mqttdq.config.tls.RevocationLists.RestartRequiredException;
 import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.config.value.CertificateExpiry.Role;

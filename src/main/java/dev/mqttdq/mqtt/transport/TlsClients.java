@@ -1,9 +1,9 @@
 package dev.mqttdq.mqtt.transport;
 
-import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.SslSettings;
+import dev.mqttdq.config.tls.PemFiles;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.message.Printable;
 import java.io.File;

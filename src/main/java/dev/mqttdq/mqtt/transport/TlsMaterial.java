@@ -1,8 +1,8 @@
 package dev.mqttdq.mqtt.transport;
 
-import dev.mqttdq.config.PemFiles;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
+import dev.mqttdq.config.tls.PemFiles;
 import dev.mqttdq.config.validation.CredentialFiles;
 import io.netty.handler.ssl.util.FingerprintTrustManagerFactory;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;

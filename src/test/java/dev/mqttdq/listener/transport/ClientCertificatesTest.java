@@ -3,8 +3,8 @@ package dev.mqttdq.listener.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mqttdq.config.PemFiles;
-import dev.mqttdq.config.RevocationLists;
+import dev.mqttdq.config.tls.PemFiles;
+import dev.mqttdq.config.tls.RevocationLists;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.KeyPairFiles;

@@ -1,4 +1,4 @@
-package dev.mqttdq.config;
+package dev.mqttdq.config.tls;
 
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.message.Printable;

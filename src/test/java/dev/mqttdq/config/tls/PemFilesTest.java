@@ -1,4 +1,4 @@
-package dev.mqttdq.config;
+package dev.mqttdq.config.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

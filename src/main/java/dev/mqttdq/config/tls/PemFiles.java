@@ -1,5 +1,6 @@
-package dev.mqttdq.config;
+package dev.mqttdq.config.tls;
 
+import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
