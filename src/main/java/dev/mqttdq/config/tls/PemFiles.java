@@ -45,6 +45,19 @@ public final class PemFiles {
         return text;
     }
 
+    /** Reads an unencrypted PEM file. For any other format, the exception says how to convert it. */
+    public static String unencryptedText(Path file) throws IOException {
+        String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
+        if (text.contains("BEGIN ENCRYPTED") || text.contains("4,ENCRYPTED")) {
+            throw new IOException("encrypted keys need ssl.bundle; or decrypt it with 'openssl pkey'");
+        }
+        if (!PemContent.isPresentInText(text)) {
+            throw new IOException(
+                    "it is not in PEM format; convert DER with 'openssl x509' or 'openssl pkey', and use ssl.bundle for PKCS#12");
+        }
+        return text;
+    }
+
     public static List<X509Certificate> certificates(Path file) throws IOException {
         return parse(text(file));
     }
@@ -125,7 +138,7 @@ public final class PemFiles {
      * The first certificate, followed by its issuers in order. Like OpenSSL, this accepts any order, and repeated or
      * unrelated certificates. Java's key stores reject those.
      */
-    public static List<X509Certificate> chain(String text) {
+    static List<X509Certificate> chain(String text) {
         List<X509Certificate> remaining = new ArrayList<>(new LinkedHashSet<>(parse(text)));
         List<X509Certificate> chain = new ArrayList<>(List.of(remaining.remove(0)));
         while (true) {

@@ -10,21 +10,17 @@ import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.tls.PemFiles;
+import dev.mqttdq.config.tls.PemKeyPair;
 import dev.mqttdq.config.tls.RevocationLists;
 import dev.mqttdq.config.value.CertificateExpiry;
 import dev.mqttdq.config.value.CertificateExpiry.Role;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.InvalidKeyException;
-import java.security.PrivateKey;
-import java.security.Signature;
-import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -33,11 +29,9 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
-import org.springframework.boot.ssl.pem.PemContent;
 
 /**
  * Loads the certificate, key and password files of a configuration. Failures are warnings, because the files can be
@@ -167,7 +161,7 @@ public final class CredentialFiles {
 
     /** @param ignored the warning for a revocation list in the file; null if there is none */
     private List<X509Certificate> authorities(Path file, @Nullable String ignored) throws IOException {
-        String text = pemText(file);
+        String text = PemFiles.unencryptedText(file);
         if (ignored != null && RevocationLists.occurIn(text)) {
             notices.add(new Notice(Level.WARN, ignored));
         }
@@ -175,15 +169,14 @@ public final class CredentialFiles {
     }
 
     private void checkIdentity(String section, @Nullable Path certfile, @Nullable Path keyfile) {
-        Optional<X509Certificate> certificate =
-                load(section + ".ssl.certfile", certfile, CredentialFiles::ownCertificate);
-        certificate.ifPresent(own -> warnIfNear(CertificateExpiry.of(section, Role.OWN, own)));
+        Optional<PemKeyPair> chain = load(section + ".ssl.certfile", certfile, CredentialFiles::validChain);
+        chain.ifPresent(own -> warnIfNear(CertificateExpiry.of(section, Role.OWN, own.certificate())));
         load(section + ".ssl.keyfile", keyfile, file -> {
-            PrivateKey key = Objects.requireNonNull(pem(file).getPrivateKey());
-            if (certificate.isPresent() && !matches(key, certificate.get())) {
+            PemKeyPair pair = chain.orElse(PemKeyPair.EMPTY).withKey(PemFiles.unencryptedText(file));
+            if (chain.isPresent() && !pair.keyMatches()) {
                 throw new IOException("the key does not match the first certificate in ssl.certfile");
             }
-            return key;
+            return pair;
         });
     }
 
@@ -224,8 +217,9 @@ public final class CredentialFiles {
         return failure instanceof AccessDeniedException ? "permission denied" : String.valueOf(failure.getMessage());
     }
 
-    private static X509Certificate ownCertificate(Path file) throws IOException {
-        X509Certificate certificate = PemFiles.parse(pemText(file)).get(0);
+    private static PemKeyPair validChain(Path file) throws IOException {
+        PemKeyPair chain = PemKeyPair.ofChain(PemFiles.unencryptedText(file));
+        X509Certificate certificate = chain.certificate();
         try {
             certificate.checkValidity();
         } catch (CertificateException e) {
@@ -234,45 +228,6 @@ public final class CredentialFiles {
                             + certificate.getNotAfter().toInstant(),
                     e);
         }
-        return certificate;
-    }
-
-    private static PemContent pem(Path file) throws IOException {
-        return Objects.requireNonNull(PemContent.of(pemText(file)));
-    }
-
-    /** Reads an unencrypted PEM file. For any other format, the exception says how to convert it. */
-    public static String pemText(Path file) throws IOException {
-        String text = new String(RegularFile.read(file), StandardCharsets.UTF_8);
-        if (text.contains("BEGIN ENCRYPTED") || text.contains("4,ENCRYPTED")) {
-            throw new IOException("encrypted keys need ssl.bundle; or decrypt it with 'openssl pkey'");
-        }
-        if (!PemContent.isPresentInText(text)) {
-            throw new IOException(
-                    "it is not in PEM format; convert DER with 'openssl x509' or 'openssl pkey', and use ssl.bundle for PKCS#12");
-        }
-        return text;
-    }
-
-    /** Whether the certificate belongs to the key. */
-    public static boolean matches(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
-        Signature signature = Signature.getInstance(
-                switch (key.getAlgorithm()) {
-                    case "RSA", "RSASSA-PSS" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    case "DSA" -> "SHA256withDSA";
-                    default -> key.getAlgorithm();
-                });
-        signature.initSign(key);
-        signature.update((byte) 1);
-        byte[] signed = signature.sign();
-        try {
-            signature.initVerify(certificate.getPublicKey());
-            signature.update((byte) 1);
-            return signature.verify(signed);
-        } catch (InvalidKeyException | SignatureException e) {
-            // The certificate's key has another type or size.
-            return false;
-        }
+        return chain;
     }
 }

@@ -4,6 +4,7 @@ import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.tls.PemFiles;
+import dev.mqttdq.config.tls.PemKeyPair;
 import dev.mqttdq.config.tls.RevocationLists;
 import dev.mqttdq.config.tls.RevocationLists.RestartRequiredException;
 import dev.mqttdq.config.validation.CredentialFiles;
@@ -12,6 +13,7 @@ import dev.mqttdq.config.value.CertificateExpiry.Role;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
+import dev.mqttdq.file.WatchedFiles;
 import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.mqtt.transport.NativeCrypto;
@@ -22,7 +24,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.MessageDigest;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,7 +42,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.NoSuchSslBundleException;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.boot.ssl.pem.PemContent;
 import org.springframework.boot.ssl.pem.PemSslStore;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 
@@ -56,6 +56,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
 
     private final ListenerSsl settings;
     private final SslBundles bundles;
+    private final WatchedFiles<Input> files;
     private volatile Loaded loaded;
     private volatile RevocationLists revocations;
     private volatile List<String> unusable = List.of();
@@ -85,6 +86,8 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         this.bundles = bundles;
         NativeCrypto.OF_PROCESS.install();
         loaded = load(read());
+        // No quiet period: a key that does not match yet is rejected, and the next poll tries again.
+        files = new WatchedFiles<>(loaded.input, 0);
         revocations = loadRevocations(inUse);
     }
 
@@ -97,10 +100,12 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         List<String> problems = new ArrayList<>();
         try {
             Input input = read();
-            if (!input.equals(loaded.input)) {
+            files.poll(input);
+            if (files.hasStableChange()) {
                 Loaded renewed = load(input);
                 TlsMaterial.requireNoWorse(renewed.identity, loaded.identity);
                 loaded = renewed;
+                files.markInUse();
                 log.info("Listener: new connections use the renewed certificates");
             }
         } catch (IOException | GeneralSecurityException e) {
@@ -156,7 +161,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             return null;
         }
         try {
-            return CredentialFiles.pemText(file);
+            return PemFiles.unencryptedText(file);
         } catch (IOException e) {
             throw unreadable(key, file, e);
         }
@@ -207,10 +212,11 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         if (settings.crlfile() == null && input.authorities != null && RevocationLists.occurIn(input.authorities)) {
             return List.of(CredentialFiles.IGNORED_REVOCATIONS);
         }
-        return identity.getStores().getTrustStore() == null || settings.requiresClientCertificate()
-                ? List.of()
-                : List.of(KEY + ".bundle has a trust store, but clients are not asked for a certificate; to require"
-                        + " one, set ssl.cacertfile and ssl.verify = verify_peer");
+        if (identity.getStores().getTrustStore() == null || settings.requiresClientCertificate()) {
+            return List.of();
+        }
+        return List.of(KEY + ".bundle has a trust store, but clients are not asked for a certificate; to require"
+                + " one, set ssl.cacertfile and ssl.verify = verify_peer");
     }
 
     private IOException failure(Exception cause) {
@@ -219,13 +225,12 @@ public final class TlsEngines implements Supplier<SSLEngine> {
     }
 
     private static SslBundle fromPem(Input input) throws GeneralSecurityException {
-        List<X509Certificate> chain = PemFiles.chain(Objects.requireNonNull(input.chain));
-        PrivateKey key =
-                Objects.requireNonNull(PemContent.of(input.key.value())).getPrivateKey();
-        if (key == null || !CredentialFiles.matches(key, chain.get(0))) {
+        PemKeyPair pair =
+                PemKeyPair.ofChain(Objects.requireNonNull(input.chain)).withKey(input.key.value());
+        if (!pair.keyMatches()) {
             throw new GeneralSecurityException("ssl.keyfile does not match the first certificate in ssl.certfile");
         }
-        return SslBundle.of(new PemSslStoreBundle(PemSslStore.of(chain, key), null));
+        return pair.bundle();
     }
 
     private static List<String> fingerprintsOf(@Nullable KeyStore keys) throws GeneralSecurityException {

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.file.WatchedFiles;
 import dev.mqttdq.mqtt.packet.Login;
 import dev.mqttdq.mqtt.transport.Causes;
 import dev.mqttdq.mqtt.transport.TlsClients;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +29,7 @@ public final class RenewedFiles {
     private final ClientRuntime runtime;
     private final TlsClients tls;
     private final Runnable changed;
-    private @Nullable Integer inUse;
-    private @Nullable Integer seen;
+    private final WatchedFiles<Integer> files = new WatchedFiles<>(null, 1);
     private boolean rejected;
 
     private RenewedFiles(BrokerSettings broker, ClientRuntime runtime, Runnable changed) {
@@ -58,16 +57,15 @@ public final class RenewedFiles {
 
     private boolean areRenewed() {
         Integer now = fingerprint();
-        boolean isStable = Objects.equals(now, seen);
-        seen = now;
-        if (inUse == null) {
-            inUse = now;
+        files.poll(now);
+        if (!files.hasVersionInUse()) {
+            files.markInUse();
         }
         // Files that were restored are validated too, which withdraws the warning.
-        if (isStable && (rejected || !Objects.equals(now, inUse))) {
+        if (files.hasStableChange() || (rejected && files.isStable())) {
             rejected = !areUsable();
-            if (!rejected && now != null && !now.equals(inUse)) {
-                inUse = now;
+            if (!rejected && now != null && files.hasStableChange()) {
+                files.markInUse();
                 return true;
             }
         }
@@ -93,9 +91,11 @@ public final class RenewedFiles {
     private boolean areUsable() {
         try {
             Login login = Login.of(broker);
-            if ((broker.access().passwordFile() != null && login.password().isEmpty())
-                    || (broker.access().usernameFile() != null
-                            && login.username().isEmpty())) {
+            boolean lacksPassword =
+                    broker.access().passwordFile() != null && login.password().isEmpty();
+            boolean lacksUsername =
+                    broker.access().usernameFile() != null && login.username().isEmpty();
+            if (lacksPassword || lacksUsername) {
                 throw new IOException("username_file or password_file is empty");
             }
             return !broker.ssl().enable() || tls.acceptsRenewal(broker);

@@ -3,7 +3,7 @@ package dev.mqttdq.mqtt.transport;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.tls.PemFiles;
-import dev.mqttdq.config.validation.CredentialFiles;
+import dev.mqttdq.config.tls.PemKeyPair;
 import io.netty.handler.ssl.util.FingerprintTrustManagerFactory;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
@@ -27,9 +27,6 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.pem.PemContent;
-import org.springframework.boot.ssl.pem.PemSslStore;
-import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 
 /**
  * The keys and trusted certificates for one broker, from PEM files or an SSL bundle.
@@ -93,16 +90,17 @@ public record TlsMaterial(
             return Optional.empty();
         }
         String selected = bundle.getKey().getAlias();
-        String password = bundle.getKey().getPassword() == null
-                ? bundle.getStores().getKeyStorePassword()
-                : bundle.getKey().getPassword();
+        String password = bundle.getKey().getPassword();
+        if (password == null) {
+            password = bundle.getStores().getKeyStorePassword();
+        }
         String defect = "there is no private key";
         for (String alias : selected == null ? Collections.list(store.aliases()) : List.of(selected)) {
             if (store.getKey(alias, password == null ? null : password.toCharArray()) instanceof PrivateKey key
                     && store.getCertificate(alias) instanceof X509Certificate certificate) {
                 try {
                     certificate.checkValidity();
-                    if (CredentialFiles.matches(key, certificate)) {
+                    if (PemKeyPair.matches(key, certificate)) {
                         return Optional.empty();
                     }
                     defect = "the key does not match the certificate";
@@ -115,13 +113,14 @@ public record TlsMaterial(
     }
 
     private static SslBundle fromPem(SslSettings ssl) throws IOException {
-        PemSslStore own = null;
-        if (ssl.certfile() != null) {
-            List<X509Certificate> chain = PemFiles.chain(PemFiles.text(ssl.certfile()));
-            PemContent key = ssl.keyfile() == null ? null : PemContent.of(PemFiles.text(ssl.keyfile()));
-            own = PemSslStore.of(chain, key == null ? null : key.getPrivateKey());
+        if (ssl.certfile() == null) {
+            return PemKeyPair.EMPTY.bundle();
         }
-        return SslBundle.of(new PemSslStoreBundle(own, null));
+        PemKeyPair pair = PemKeyPair.ofChain(PemFiles.text(ssl.certfile()));
+        if (ssl.keyfile() != null) {
+            pair = pair.withKey(PemFiles.text(ssl.keyfile()));
+        }
+        return pair.bundle();
     }
 
     private static KeyManager @Nullable [] keys(SslBundle identity) {
@@ -130,9 +129,10 @@ public record TlsMaterial(
         }
         KeyManager[] managers = identity.getManagers().getKeyManagers();
         String alias = identity.getKey().getAlias();
-        return alias == null
-                ? managers
-                : new KeyManager[] {new SelectedKey((X509ExtendedKeyManager) managers[0], alias)};
+        if (alias == null) {
+            return managers;
+        }
+        return new KeyManager[] {new SelectedKey((X509ExtendedKeyManager) managers[0], alias)};
     }
 
     private static TrustManager[] trust(

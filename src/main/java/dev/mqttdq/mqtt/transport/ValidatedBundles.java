@@ -3,6 +3,7 @@ package dev.mqttdq.mqtt.transport;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.file.SystemdUnit;
+import dev.mqttdq.file.WatchedFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -83,9 +84,14 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
         return failures.entrySet().stream()
                 .map(failure -> "spring.ssl.bundle." + failure.getKey() + ": cannot load it ("
                         + failure.getValue().getMessage() + "); "
-                        + (getBundleNames().contains(failure.getKey())
-                                ? "the previous version stays in use until the next start, so replace its files"
-                                : "replace its files, or correct its password or PIN and restart"));
+                        + advice(failure.getKey()));
+    }
+
+    private String advice(String bundle) {
+        if (getBundleNames().contains(bundle)) {
+            return "the previous version stays in use until the next start, so replace its files";
+        }
+        return "replace its files, or correct its password or PIN and restart";
     }
 
     @Scheduled(fixedDelay = POLL_MILLIS)
@@ -98,9 +104,8 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
         private final boolean reloads;
         private final Supplier<SslBundle> loader;
         private final List<Resource> files;
+        private final WatchedFiles<List<Object>> watched;
         private @Nullable SslBundle active;
-        private List<Object> seen;
-        private long unchangedPolls = quietPolls;
 
         Source(String name, boolean reloads, Supplier<SslBundle> loader, @Nullable String... locations) {
             this.name = name;
@@ -112,21 +117,17 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
                     .map(ApplicationResourceLoader.get()::getResource)
                     .filter(Resource::isFile)
                     .toList();
-            seen = contents();
+            watched = new WatchedFiles<>(contents(), quietPolls);
         }
 
         void poll() {
             if (active != null && !reloads) {
                 return;
             }
-            List<Object> now = contents();
-            unchangedPolls = now.equals(seen) ? unchangedPolls + 1 : 0;
-            seen = now;
-            boolean isRetry = active != null
-                    && failures.containsKey(name)
-                    && unchangedPolls > quietPolls
-                    && unchangedPolls % POLLS_PER_RETRY == 0;
-            if (unchangedPolls == quietPolls || isRetry) {
+            watched.poll(contents());
+            boolean renewalFailed = active != null && failures.containsKey(name);
+            boolean retryIsDue = watched.isStable() && watched.unchangedPolls() % POLLS_PER_RETRY == 0;
+            if (watched.hasJustBecomeStable() || (renewalFailed && retryIsDue)) {
                 load();
             }
         }
@@ -166,9 +167,10 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
         var jks = all.getJks().get(bundle);
         boolean isToken =
                 jks != null && "PKCS11".equalsIgnoreCase(jks.getKeystore().getType());
-        return isToken && SystemdUnit.runsThisProcess()
-                ? "; for a TPM or another device, " + SystemdUnit.dropIn("PrivateDevices=no")
-                : "";
+        if (isToken && SystemdUnit.runsThisProcess()) {
+            return "; for a TPM or another device, " + SystemdUnit.dropIn("PrivateDevices=no");
+        }
+        return "";
     }
 
     private static String describe(Exception failure) {
@@ -176,8 +178,9 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
         if (cause instanceof EOFException) {
             return "the file is truncated, or is no key store";
         }
-        return cause instanceof UnrecoverableKeyException
-                ? "the password is wrong"
-                : SecretText.masked(Causes.deepest(cause));
+        if (cause instanceof UnrecoverableKeyException) {
+            return "the password is wrong";
+        }
+        return SecretText.masked(Causes.deepest(cause));
     }
 }
