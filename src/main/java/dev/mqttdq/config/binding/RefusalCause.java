@@ -60,10 +60,11 @@ final class RefusalCause {
             return Optional.of("it takes one value, not a list");
         }
         if (value instanceof Map<?, ?>) {
-            return Optional.of(
-                    isPasswordHash(setting)
-                            ? "a dot in a user name starts a block of keys; quote the name, as in users.\"pump.3\""
-                            : "it takes one value, not a block of keys");
+            if (isPasswordHash(setting)) {
+                return Optional.of(
+                        "a dot in a user name starts a block of keys; quote the name, as in users.\"pump.3\"");
+            }
+            return Optional.of("it takes one value, not a block of keys");
         }
         if (ProcessText.isCorrupted(value.toString())) {
             return Optional.of("it " + ProcessText.problem());
@@ -84,9 +85,10 @@ final class RefusalCause {
                     .map(Map.Entry::getValue)
                     .findFirst();
         }
-        return repairs(type, text, DIGIT_SEPARATOR)
-                ? Optional.of("write the digits without separators")
-                : Optional.empty();
+        if (repairs(type, text, DIGIT_SEPARATOR)) {
+            return Optional.of("write the digits without separators");
+        }
+        return Optional.empty();
     }
 
     private static boolean isPasswordHash(Setting setting) {

@@ -70,12 +70,7 @@ public record SettingType(
     /** This duration exceeds any real wait, and is short enough for arithmetic without overflow. */
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
-    public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", raw -> {
-                String text = Spellings.word(raw, List.of());
-                return text.equals("true") || text.equals("false")
-                        ? Boolean.valueOf(text)
-                        : refuse("must be true or false");
-            })
+    public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", SettingType::flag)
             .formattedBy(Boolean.class, flag -> flag);
 
     static final SettingType TEXT = text("must be text", SettingType::mqttText);
@@ -471,6 +466,11 @@ public record SettingType(
             throw new IllegalArgumentException("must not be longer than 65535 bytes");
         }
         return text;
+    }
+
+    private static Object flag(Object raw) {
+        String text = Spellings.word(raw, List.of());
+        return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : refuse("must be true or false");
     }
 
     private static Object path(String text) {

@@ -184,9 +184,10 @@ public final class SettingsReader {
                     shown,
                     RefusalCause.describe(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
         }
-        return setting.required() || isOptional
-                ? type.standIn()
-                : parsed(setting, defaults.fallback(setting, item), key);
+        if (setting.required() || isOptional) {
+            return type.standIn();
+        }
+        return parsed(setting, defaults.fallback(setting, item), key);
     }
 
     private void warnOfValue(Setting setting, String key, Object written, Object parsed) {

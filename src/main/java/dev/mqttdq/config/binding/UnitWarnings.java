@@ -52,9 +52,10 @@ final class UnitWarnings {
     }
 
     private static Optional<String> ofBareDuration(Setting setting, long number, Duration parsed) {
-        Duration usual = setting.byDefault().isEmpty() || type(setting).acceptsAuto()
-                ? Duration.ZERO
-                : (Duration) type(setting).parse(setting.byDefault());
+        Duration usual = Duration.ZERO;
+        if (!setting.byDefault().isEmpty() && !type(setting).acceptsAuto()) {
+            usual = (Duration) type(setting).parse(setting.byDefault());
+        }
         if (setting.key().endsWith("_s")) {
             if (number % 1_000 == 0 && !usual.isZero() && parsed.compareTo(usual.multipliedBy(FAR_OFF)) >= 0) {
                 return Optional.of("is in seconds and is read as %s; add a unit such as ms or s"
@@ -62,9 +63,12 @@ final class UnitWarnings {
             }
             return Optional.empty();
         }
-        boolean implausible = setting.key().endsWith("_ms")
-                ? parsed.multipliedBy(FAR_OFF).compareTo(usual) <= 0
-                : looksLikeSeconds(setting, number, usual);
+        boolean implausible;
+        if (setting.key().endsWith("_ms")) {
+            implausible = parsed.multipliedBy(FAR_OFF).compareTo(usual) <= 0;
+        } else {
+            implausible = looksLikeSeconds(setting, number, usual);
+        }
         if (implausible) {
             return Optional.of(String.format(
                     Locale.ROOT, "has no unit and is read as %d milliseconds; add a unit such as ms, s or d", number));

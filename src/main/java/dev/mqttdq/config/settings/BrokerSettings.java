@@ -257,10 +257,10 @@ public record BrokerSettings(
 
     /** The server followed by its fallbacks. */
     public List<ServerAddress> servers() {
-        return link.fallbackServers() == null
-                ? List.of(broker)
-                : Stream.concat(Stream.of(broker), link.fallbackServers().stream())
-                        .toList();
+        if (link.fallbackServers() == null) {
+            return List.of(broker);
+        }
+        return Stream.concat(Stream.of(broker), link.fallbackServers().stream()).toList();
     }
 
     public BrokerSettings withServer(ServerAddress server) {

@@ -70,11 +70,10 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
 
     /** Creates the refusal of a packet that is not decoded. */
     public static PublishRefusal invalid(String reason, boolean tooLarge) {
-        return new PublishRefusal(
-                Outcome.REJECTED,
-                reason,
-                tooLarge
-                        ? "Send smaller messages, or raise local.max_packet_size and the heap size"
-                        : "Correct the client");
+        String advice = "Correct the client";
+        if (tooLarge) {
+            advice = "Send smaller messages, or raise local.max_packet_size and the heap size";
+        }
+        return new PublishRefusal(Outcome.REJECTED, reason, advice);
     }
 }

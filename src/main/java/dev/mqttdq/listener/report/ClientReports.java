@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts what goes wrong for clients as {@code mqtt_dq_listener_*}, logs it, lists it for the API, and shows the clients
- * that are stuck in the status. Each event is one call. The log stays bounded, whatever a client does. Thread-safe.
+ * Counts what goes wrong for clients as {@code mqtt_dq_listener_*}, logs it, lists it for the API, and shows stuck
+ * clients in the status. Each event is one call. The log stays bounded, whatever a client does. Thread-safe.
  */
 public final class ClientReports {
 
