@@ -26,7 +26,7 @@ import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import dev.mqttdq.config.source.SecretFiles;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -231,7 +231,7 @@ class ArchitectureTest {
                 .orShould()
                 .callConstructorWhere(target(owner(type(Thread.class))))
                 .orShould()
-                .callConstructor(EventLoop.class, String.class, LongSupplier.class)
+                .callConstructor(SerialLoop.class, String.class, LongSupplier.class)
                 .orShould()
                 .callMethodWhere(calls(CompletableFuture.class, "orTimeout|completeOnTimeout|delayedExecutor"))),
         THE_DATA_PATH_GETS_ITS_WALL_CLOCK_FROM_OUTSIDE(root -> dataPath(root)

@@ -1,7 +1,7 @@
 package dev.mqttdq.batch;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -68,7 +68,7 @@ public final class BatchCodec {
             .build();
 
     /** @param messages in the order of the header's positions */
-    public record Batch(BatchHeader header, List<BridgeMessage> messages) {}
+    public record Batch(BatchHeader header, List<ApplicationMessage> messages) {}
 
     private record Version(
             @JsonProperty("mqtt_dq_batch") @Nullable Integer version) {}
@@ -81,7 +81,7 @@ public final class BatchCodec {
                 new BufferedOutputStream(new GZIPOutputStream(compressed, BUFFER_BYTES), BUFFER_BYTES)) {
             out.write(JSON.writeValueAsBytes(batch.header()));
             out.write('\n');
-            for (BridgeMessage message : batch.messages()) {
+            for (ApplicationMessage message : batch.messages()) {
                 out.write(JSON.writeValueAsBytes(MessageLine.of(message)));
                 out.write('\n');
             }
@@ -107,14 +107,14 @@ public final class BatchCodec {
             long expected = header.streams().stream()
                     .mapToLong(BatchHeader.Section::size)
                     .sum();
-            List<BridgeMessage> messages = new ArrayList<>();
+            List<ApplicationMessage> messages = new ArrayList<>();
             long maxWeight = maxUnpackedBytes + MEMORY_OVERHEAD;
             long weight = 0;
             for (byte[] next = lines.next(in); next != null; next = lines.next(in)) {
                 if (messages.size() == expected) {
                     throw new Fault("it has more messages than the " + expected + " in its header");
                 }
-                BridgeMessage message = read(next, MessageLine.class).toMessage(topicPrefix, arrivedAtMillis);
+                ApplicationMessage message = read(next, MessageLine.class).toMessage(topicPrefix, arrivedAtMillis);
                 weight += message.weight();
                 if (weight > maxWeight) {
                     throw new Fault("its messages need more than " + maxWeight

@@ -2,7 +2,7 @@ package dev.mqttdq.batch;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
@@ -48,7 +48,7 @@ record MessageLine(
             byte @Nullable [] correlationData,
             @Nullable List<UserProperty> userProperties) {}
 
-    static MessageLine of(BridgeMessage message) {
+    static MessageLine of(ApplicationMessage message) {
         MessageProperties all = message.properties();
         boolean text = isText(message.payload());
         return new MessageLine(
@@ -93,7 +93,7 @@ record MessageLine(
     }
 
     /** @throws IllegalArgumentException if MQTT cannot carry it */
-    BridgeMessage toMessage(String topicPrefix, long arrivedAtMillis) {
+    ApplicationMessage toMessage(String topicPrefix, long arrivedAtMillis) {
         if (topic == null
                 || topic.isEmpty()
                 || topic.chars().anyMatch(each -> each == '+' || each == '#' || each == 0)) {
@@ -105,7 +105,7 @@ record MessageLine(
         if (qos < 0 || qos > 2) {
             throw new IllegalArgumentException("its QoS is not 0, 1 or 2");
         }
-        return new BridgeMessage(
+        return new ApplicationMessage(
                 topicPrefix + topic,
                 BASE64.equals(encoding) ? Base64.getDecoder().decode(payload.utf8()) : payload.utf8(),
                 Qos.of(qos),

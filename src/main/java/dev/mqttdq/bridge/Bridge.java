@@ -19,11 +19,11 @@ import dev.mqttdq.ingress.batch.Unbatcher;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.lifecycle.Running;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.lifecycle.RunningUnit;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.replay.Replays;
@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It stops the inbound flow, then the connectors, then the partitions, so that neither side uses a closed store.
  */
-final class Bridge implements Running {
+final class Bridge implements RunningUnit {
 
     private static final Logger log = LoggerFactory.getLogger(Bridge.class);
     private static final Duration RETAINED_CHECK = Duration.ofSeconds(1);
@@ -63,7 +63,7 @@ final class Bridge implements Running {
     private final BridgeCounters counters;
     private final BridgeContext context;
     private final BridgePartitions partitions;
-    private final EventLoop ingressLoop;
+    private final SerialLoop ingressLoop;
     private final SourceAdapter ingress;
 
     /** Null if the source is the listener. */
@@ -104,7 +104,7 @@ final class Bridge implements Running {
         String name = settings.name();
         ingressLoop = context.network().ingressLoop(name, context.nanoTime());
         ClientRuntime runtime =
-                new ClientRuntime(ingressLoop, context.network(), context.wallClock(), lease, context.systemClock());
+                new ClientRuntime(ingressLoop, context.network(), context.messageClock(), lease, context.systemClock());
         EnqueueCounter enqueued = new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime());
         streams = settings.batch().isEnabled()
                 ? partitions.present().stream()
@@ -176,7 +176,7 @@ final class Bridge implements Running {
                         DropReason.INVALID_BATCH,
                         0,
                         cause,
-                        context.wallClock().millis()),
+                        context.messageClock().millis()),
                 whenDone);
     }
 
@@ -356,7 +356,7 @@ final class Bridge implements Running {
                 unbatcher.resend(letter.message(), listener);
             } else if (letter.reason() == DropReason.CLOCK_STEP) {
                 // With its old stamp, it would expire again.
-                append(letter.arrivingNow(context.wallClock()), Append.RESENT, listener);
+                append(letter.arrivingNow(context.messageClock()), Append.RESENT, listener);
             } else {
                 append(letter.message(), Append.RESENT, listener);
             }
@@ -364,7 +364,7 @@ final class Bridge implements Running {
     }
 
     /** Stores a message that does not come from the source. */
-    void append(BridgeMessage message, String key, AppendListener listener) {
+    void append(ApplicationMessage message, String key, AppendListener listener) {
         List<PartitionQueue> present = partitions.present();
         int partition = TopicHash.partition(message.topic(), present.size());
         present.get(partition).append(message, StreamKeys.withStream(key, streamOf(partition)), listener);
@@ -430,7 +430,9 @@ final class Bridge implements Running {
                 limitBytes,
                 oldest == 0
                         ? 0
-                        : Math.max(0, context.wallClock().millis() - AgeClock.corrected(context.wallClock(), oldest)),
+                        : Math.max(
+                                0,
+                                context.messageClock().millis() - AgeClock.corrected(context.messageClock(), oldest)),
                 partition.problem(),
                 partition.broken());
     }

@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  * @param sessions the stored record of broker sessions
  * @param mayPurge whether the configuration is complete, so that a disabled bridge is certain to be unwanted
  * @param nanoTime a monotonic clock
- * @param wallClock the time base of message ages, which ignores clock steps
+ * @param messageClock the time base of message ages, which ignores clock steps
  * @param systemClock for the times that the status shows
  * @param blockingTasks runs the rare work that must not block a loop
  */
@@ -30,7 +30,7 @@ record BridgeContext(
         MeterRegistry meters,
         BooleanSupplier mayPurge,
         LongSupplier nanoTime,
-        InstantSource wallClock,
+        InstantSource messageClock,
         Network network,
         RemoteLinks links,
         RunningSources sources,

@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BatchWatch;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
@@ -8,7 +9,6 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.Losses;
 import dev.mqttdq.bridge.status.MessageCounts;
-import dev.mqttdq.bridge.status.Outlook;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -18,7 +18,7 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
@@ -123,7 +123,7 @@ final class BridgeCounters {
     }
 
     private void completeIfFollowed(
-            BridgeMessage message, Function<TestMessage, CompletableFuture<Duration>> stage, Duration latency) {
+            ApplicationMessage message, Function<TestMessage, CompletableFuture<Duration>> stage, Duration latency) {
         TestMessage test = followed;
         if (test != null && test.is(message)) {
             stage.apply(test).complete(latency);
@@ -131,12 +131,12 @@ final class BridgeCounters {
     }
 
     /** A message was stored. */
-    void enqueued(BridgeMessage message, Duration latency) {
+    void enqueued(ApplicationMessage message, Duration latency) {
         enqueue.record(latency);
         completeIfFollowed(message, TestMessage::stored, latency);
     }
 
-    private void published(BridgeMessage message, Duration latency) {
+    private void published(ApplicationMessage message, Duration latency) {
         publish.record(latency);
         tap.delivered(message);
         completeIfFollowed(message, TestMessage::taken, latency);
@@ -210,7 +210,7 @@ final class BridgeCounters {
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),
-                Outlook.UNKNOWN,
+                BacklogForecast.UNKNOWN,
                 local,
                 problem,
                 stalled,

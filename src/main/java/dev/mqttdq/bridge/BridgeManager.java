@@ -71,7 +71,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 context.sessions(),
                 context.engine().ownership(),
                 context.nanoTime(),
-                context.wallClock(),
+                context.messageClock(),
                 context.network(),
                 times);
         this.context = context;

@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -11,20 +11,20 @@ import java.util.function.Consumer;
  */
 public final class DeliveryTap {
 
-    private final List<Consumer<BridgeMessage>> observers = new CopyOnWriteArrayList<>();
+    private final List<Consumer<ApplicationMessage>> observers = new CopyOnWriteArrayList<>();
 
-    public void add(Consumer<BridgeMessage> observer) {
+    public void add(Consumer<ApplicationMessage> observer) {
         observers.add(observer);
     }
 
-    public void remove(Consumer<BridgeMessage> observer) {
+    public void remove(Consumer<ApplicationMessage> observer) {
         observers.remove(observer);
     }
 
     /** @param message as it was stored, with its source topic */
-    public void delivered(BridgeMessage message) {
+    public void delivered(ApplicationMessage message) {
         if (!observers.isEmpty()) {
-            for (Consumer<BridgeMessage> observer : observers) {
+            for (Consumer<ApplicationMessage> observer : observers) {
                 observer.accept(message);
             }
         }

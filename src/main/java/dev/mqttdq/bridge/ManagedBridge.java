@@ -12,7 +12,7 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription.Instance;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Drainable;
-import dev.mqttdq.lifecycle.Managed;
+import dev.mqttdq.lifecycle.ManagedUnit;
 import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.LogId;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and
  * pause flag survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
  */
-final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
+final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     private static final Logger log = LoggerFactory.getLogger(ManagedBridge.class);
 
@@ -206,7 +206,7 @@ final class ManagedBridge extends Managed<BridgePartitions, Bridge> {
         } else {
             now = withLastKnownBacklog(unowned());
         }
-        return trend.look(
+        return trend.sample(
                 now,
                 context.engine().bridgeLogs().freeBytes(directory),
                 context.systemClock().instant());

@@ -55,11 +55,11 @@ final class MissingCopies {
 
     /** The bridge's copies stay in a directory that it no longer uses. */
     void leftBehind() {
-        gapMillis = context.wallClock().millis();
+        gapMillis = context.messageClock().millis();
     }
 
     private boolean saveGap() {
-        gapMillis = context.wallClock().millis();
+        gapMillis = context.messageClock().millis();
         return stored.save(bridge, gapMillis);
     }
 }

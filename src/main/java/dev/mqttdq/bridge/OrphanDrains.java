@@ -10,9 +10,9 @@ import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.LifecycleManager;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.store.LogId;
@@ -123,7 +123,7 @@ final class OrphanDrains {
         private final LogId root;
         private final Lease lease;
         private final String clientId;
-        private final EventLoop loop;
+        private final SerialLoop loop;
         private final InboundFlow flow;
         private @Nullable Unbatcher unbatcher;
         private @Nullable DeadLetters deadLetters;
@@ -144,7 +144,7 @@ final class OrphanDrains {
                 }
                 EnqueueCounter enqueued =
                         new EnqueueCounter(name, counters, (message, latency) -> {}, context.nanoTime());
-                ClientRuntime runtime = new ClientRuntime(loop, context.network(), context.wallClock(), lease);
+                ClientRuntime runtime = new ClientRuntime(loop, context.network(), context.messageClock(), lease);
                 if (session.wanted().unbatch()) {
                     deadLetters = BridgePartitions.deadLetters(name, layout.deadLetters(), Long.MAX_VALUE, context);
                     Unbatcher.Target target = new Unbatcher.Target(

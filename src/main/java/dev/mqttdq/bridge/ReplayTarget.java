@@ -3,7 +3,7 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.flow.Bottleneck;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -60,7 +60,7 @@ final class ReplayTarget implements Replays.Target {
     }
 
     @Override
-    public void append(BridgeMessage message, String key, AppendListener listener) {
+    public void append(ApplicationMessage message, String key, AppendListener listener) {
         bridge.append(message, key, listener);
     }
 

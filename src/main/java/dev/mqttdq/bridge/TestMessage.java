@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,7 +14,7 @@ public final class TestMessage {
     private final CompletableFuture<Duration> stored = new CompletableFuture<>();
     private final CompletableFuture<Duration> taken = new CompletableFuture<>();
 
-    boolean is(BridgeMessage message) {
+    boolean is(ApplicationMessage message) {
         return Arrays.equals(message.payload(), payload);
     }
 

@@ -9,9 +9,9 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.DeploymentCheck;
 import dev.mqttdq.config.source.ConfigFile;
@@ -83,7 +83,8 @@ final class CheckCommand implements Callable<Integer> {
         List<Notice> notices = new ArrayList<>(configuration.notices());
         Map<String, Object> tree = new ConfigFile(file).tree();
         if (!withEnvironment) {
-            EnvironmentNames names = new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree, new Findings()));
+            EnvironmentNames names =
+                    new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport()));
             Set<String> variables = System.getenv().keySet();
             Stream.concat(
                             names.warnings(variables, terminal.variables()::apply).stream(),

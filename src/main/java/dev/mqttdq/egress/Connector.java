@@ -12,7 +12,7 @@ import dev.mqttdq.egress.send.MessageSender;
 import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -50,7 +50,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private final ConnectorContext context;
     private final int index;
     private final String clientId;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final CoalescedTask pumpTask;
     private final PartitionFeeds feeds;
 
@@ -420,7 +420,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         return health.snapshot(connection != null, sender.backlog(), sender.inflightMessages());
     }
 
-    EventLoop loop() {
+    SerialLoop loop() {
         return loop;
     }
 

@@ -10,9 +10,9 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.RenewedFiles;
@@ -229,7 +229,7 @@ public final class ConnectorPool {
     /** An error that a task of the pool has thrown; null if there is none. */
     public @Nullable Error error() {
         return Stream.concat(Stream.of(runtime.loop()), connectors.stream().map(Connector::loop))
-                .map(EventLoop::error)
+                .map(SerialLoop::error)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);

@@ -5,7 +5,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -61,7 +61,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private final BrokerSettings broker;
     private final Engine engine;
     private final ClientRuntime runtime;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final SiteTable table;
     private final SiteStore store;
     private final ReceiveBudget budget = new ReceiveBudget(() -> MAX_PENDING_BYTES);
@@ -77,9 +77,9 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         this.broker = broker;
         this.engine = engine;
         filter = configuration.fleet().topic().value();
-        loop = new EventLoop("fleet", nanoTime);
+        loop = new SerialLoop("fleet", nanoTime);
         runtime = new ClientRuntime(loop, network, InstantSource.system());
-        table = new SiteTable(configuration.fleet(), MemoryBudget.OF_PROCESS, runtime.wallClock(), nanoTime);
+        table = new SiteTable(configuration.fleet(), MemoryBudget.OF_PROCESS, runtime.messageClock(), nanoTime);
         store = new SiteStore(engine.catalog(), broker.name() + " " + filter);
         String clientId = broker.clientidPrefix() + "fleet-" + ClientIdHash.of(configuration.nodeName());
         supervisor = SupervisedConnection.subscribing(

@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.AppendListener;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ interface Arrival extends AppendListener {
     /** The messages of one read, in order. They share one Spring Integration message, and so its cost. */
     record Batch(List<Arrival> all) {}
 
-    BridgeMessage message();
+    ApplicationMessage message();
 
     @Nullable
     String key();

@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.StorageException;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 record BrokerArrival(
         Receiver receiver,
-        BridgeMessage message,
+        ApplicationMessage message,
         @Nullable String key,
         AckSequence.@Nullable Ticket ticket,
         long sinceNanos)

@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
@@ -23,7 +23,7 @@ public final class EnqueueCounter {
 
     private final String name;
     private final QueueCounters counters;
-    private final BiConsumer<BridgeMessage, Duration> latency;
+    private final BiConsumer<ApplicationMessage, Duration> latency;
     private final RepeatedWarning drops;
 
     /**
@@ -32,7 +32,10 @@ public final class EnqueueCounter {
      * @param nanoTime a monotonic clock
      */
     public EnqueueCounter(
-            String name, QueueCounters counters, BiConsumer<BridgeMessage, Duration> latency, LongSupplier nanoTime) {
+            String name,
+            QueueCounters counters,
+            BiConsumer<ApplicationMessage, Duration> latency,
+            LongSupplier nanoTime) {
         this.name = name;
         this.counters = counters;
         this.latency = latency;
@@ -51,7 +54,7 @@ public final class EnqueueCounter {
         return new EnqueueCounter(this);
     }
 
-    public void stored(BridgeMessage message, Duration waited) {
+    public void stored(ApplicationMessage message, Duration waited) {
         latency.accept(message, waited);
     }
 

@@ -4,7 +4,7 @@ import dev.mqttdq.ingress.direct.ListenerSources;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -63,7 +63,7 @@ public final class InboundFlow {
     }
 
     private final Registry flows;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final HeapShare heap;
     private final SourceAdapter adapter;
     private final IntegrationFlowRegistration registration;

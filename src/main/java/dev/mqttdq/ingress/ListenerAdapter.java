@@ -7,7 +7,7 @@ import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -34,7 +34,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     private static final Duration DRAIN_POLL = Duration.ofMillis(10);
 
     private final ListenerSources sources;
-    private final InstantSource wallClock;
+    private final InstantSource messageClock;
     private final EnqueueCounter enqueued;
     private final SourceMonitor monitor;
 
@@ -59,7 +59,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
             SourceMonitor monitor) {
         super(subscription, context.sessions(), context.runtime(), enqueued, monitor);
         sources = context.flows().listenerSources();
-        wallClock = context.runtime().wallClock();
+        messageClock = context.runtime().messageClock();
         this.enqueued = enqueued;
         this.monitor = monitor;
     }
@@ -80,7 +80,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
             return CompletableFuture.failedFuture(stopped());
         }
         long nowNanos = loop.nanoTime();
-        long arrivedAtMillis = wallClock.millis();
+        long arrivedAtMillis = messageClock.millis();
         BatchResult result = new BatchResult(publishes.size());
         pending.put(result, nowNanos);
         result.future().whenComplete((rejected, failure) -> pending.remove(result));
@@ -93,7 +93,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
                 unacknowledged++;
             }
             if (filter.accepts(publish, false)) {
-                BridgeMessage message = publish.message(arrivedAtMillis);
+                ApplicationMessage message = publish.message(arrivedAtMillis);
                 bytes += message.weight();
                 accepted.add(new Published(this, message, result, i, nowNanos));
             } else {
@@ -109,7 +109,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     }
 
     private record Published(
-            ListenerAdapter adapter, BridgeMessage message, BatchResult result, int index, long sinceNanos)
+            ListenerAdapter adapter, ApplicationMessage message, BatchResult result, int index, long sinceNanos)
             implements Arrival {
 
         @Override

@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
@@ -38,7 +38,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
      *
      * @param intake returns whether it accepts a message; only then does it call the listener
      */
-    public PartitionChannel(BiPredicate<BridgeMessage, AppendListener> intake) {
+    public PartitionChannel(BiPredicate<ApplicationMessage, AppendListener> intake) {
         this(
                 0,
                 1,

@@ -7,8 +7,8 @@ import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.ingress.session.SessionContext;
 import dev.mqttdq.ingress.session.SourceSession;
 import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Receiver implements Intake {
 
-    private final EventLoop loop;
-    private final InstantSource wallClock;
+    private final SerialLoop loop;
+    private final InstantSource messageClock;
     private final ReceiveBudget budget;
     private final RetainedMessages retained;
     private final BrokerDropWatch dropWatch;
@@ -59,7 +59,7 @@ final class Receiver implements Intake {
             Supplier<SourceSession> session,
             CommitWindow window) {
         loop = context.runtime().loop();
-        wallClock = context.runtime().wallClock();
+        messageClock = context.runtime().messageClock();
         budget = context.budget();
         retained = context.retained();
         dropWatch = context.dropWatch();
@@ -133,7 +133,7 @@ final class Receiver implements Intake {
         RetainedReplay replay = retained.replay();
         AckSequence sequence = sequence(connection);
         long now = loop.nanoTime();
-        long arrivedAt = wallClock.millis();
+        long arrivedAt = messageClock.millis();
         long bytes = 0;
         int packets = 0;
         List<Arrival> accepted = new ArrayList<>(publishes.size());
@@ -154,7 +154,7 @@ final class Receiver implements Intake {
             if (applicationMessage
                     && !(skipRetained && publish.retain())
                     && filter.accepts(publish, origin != null && origin.includesOwn())) {
-                BridgeMessage message = publish.message(arrivedAt);
+                ApplicationMessage message = publish.message(arrivedAt);
                 if (retained.policy().admit(message, origin != null)) {
                     bytes += message.weight();
                     accepted.add(new BrokerArrival(this, message, origin == null ? null : origin.key(), ticket, now));

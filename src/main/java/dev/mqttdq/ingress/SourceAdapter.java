@@ -4,8 +4,8 @@ import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import java.time.Duration;
@@ -28,7 +28,7 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     private static final Logger log = LoggerFactory.getLogger(SourceAdapter.class);
 
     final LocalSubscription subscription;
-    final EventLoop loop;
+    final SerialLoop loop;
     final MessageFilter filter;
     private final TopicMove move;
     final CommitWindow window;

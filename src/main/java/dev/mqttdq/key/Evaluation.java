@@ -1,6 +1,6 @@
 package dev.mqttdq.key;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.UserProperty;
 import java.util.List;
 
@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param messageId identifies the message on this node
  */
-record Evaluation(BridgeMessage message, Publisher publisher, String messageId) {
+record Evaluation(ApplicationMessage message, Publisher publisher, String messageId) {
 
     /** Maximum length of an intermediate string, in characters, so that no expression multiplies a large payload. */
     static final int MAX_LENGTH = 16 * 1024 * 1024;

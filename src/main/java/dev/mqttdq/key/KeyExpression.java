@@ -1,6 +1,6 @@
 package dev.mqttdq.key;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +48,7 @@ public final class KeyExpression {
      * @param messageId identifies the message on this node
      * @throws KeyEvaluationException if a variable or function yields nothing, or a bound is exceeded
      */
-    public String evaluate(BridgeMessage message, Publisher publisher, String messageId) {
+    public String evaluate(ApplicationMessage message, Publisher publisher, String messageId) {
         String key = root.text(new Evaluation(message, publisher, messageId));
         if (key.length() > MAX_KEY_BYTES || Utf8.encode(key).remaining() > MAX_KEY_BYTES) {
             throw new KeyEvaluationException("the key is longer than " + MAX_KEY_BYTES + " bytes");

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * Stops the units whose lease has changed, and gives them their new one. A handover never unsubscribes or purges.
  * Belongs to the manager's thread.
  */
-final class Handovers<M extends Managed<?, ?>> {
+final class Handovers<M extends ManagedUnit<?, ?>> {
     private static final Logger log = LoggerFactory.getLogger(Handovers.class);
 
     private final Ownership ownership;
@@ -26,22 +26,22 @@ final class Handovers<M extends Managed<?, ?>> {
     void update(Collection<M> units) {
         if (ownership.isShared()) {
             units.stream()
-                    .filter(Managed::isWanted)
+                    .filter(ManagedUnit::isWanted)
                     .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
         }
         List<M> changed = units.stream()
                 .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))
                 .toList();
-        List<M> leaving = changed.stream().filter(Managed::isStarted).toList();
-        runner.inParallel(leaving.stream().filter(Managed::isOwned).toList(), Managed::quiesce);
-        leaving.forEach(Managed::keepFigures);
+        List<M> leaving = changed.stream().filter(ManagedUnit::isStarted).toList();
+        runner.inParallel(leaving.stream().filter(ManagedUnit::isOwned).toList(), ManagedUnit::quiesce);
+        leaving.forEach(ManagedUnit::keepFigures);
         runner.stop(leaving);
         changed.forEach(unit -> unit.assign(null));
         if (ownership.isShared()) {
             // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
             units.stream()
                     .filter(unit -> unit.runsElsewhere() && !hasLatestFigures(unit))
-                    .forEach(Managed::restoreCounters);
+                    .forEach(ManagedUnit::restoreCounters);
         }
         changed.stream().filter(unit -> !runner.isStopping(unit.directory())).forEach(this::assign);
     }

@@ -9,7 +9,7 @@ import dev.mqttdq.ingress.session.SessionCleanup;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
@@ -41,9 +41,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Reconciles all bridges, or all message queues, with the configuration. Each is a {@link Managed} unit, and only those
- * that changed are touched. The manager decides which units run, and {@link UnitRunner} starts and stops them. Failures
- * are retried, a directory is never deleted while its previous user is stopping, and unused broker sessions are ended.
+ * Reconciles all bridges, or all message queues, with the configuration. Each is a {@link ManagedUnit} unit, and only
+ * those that changed are touched. The manager decides which units run, and {@link UnitRunner} starts and stops them.
+ * Failures are retried, a directory is never deleted while its previous user is stopping, and unused broker sessions
+ * are ended.
  *
  * <p>A manager is new, then active, then quiesced (it accepts no changes), then stopped; it never restarts. While it is
  * active, it may also be in {@linkplain #standBy standby} or {@linkplain #drain() draining}.
@@ -51,7 +52,7 @@ import org.springframework.context.SmartLifecycle;
  * <p>All changes run on one thread, {@code <kind>-manager}, which starts with its first task. {@link #start} applies
  * any configuration change that preceded it.
  */
-public abstract class LifecycleManager<M extends Managed<?, ?>>
+public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         implements SmartLifecycle, DataPath, ConfigurationListener, Drainable {
 
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
@@ -63,7 +64,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     private final ActiveConfiguration configurations;
     private final SessionStore sessions;
     private final Ownership ownership;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final UnitRunner<M> runner;
     private final SessionCleanup sessionCleanup;
     private final Handovers<M> handovers;
@@ -101,7 +102,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             SessionStore sessions,
             Ownership ownership,
             LongSupplier nanoTime,
-            InstantSource wallClock,
+            InstantSource messageClock,
             Network network,
             Times times) {
         this.kind = kind;
@@ -117,7 +118,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
                 this::execute,
                 () -> active,
                 () -> reconcileIn(times.retry()));
-        sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, wallClock));
+        sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, messageClock));
         handovers = new Handovers<>(ownership, runner);
         sessions.callbacks().unsubscribeOnlyIf(this::isAgreed);
         sessions.followNodeName(configurations);
@@ -188,7 +189,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     /** @throws StorageException if the unit is not running */
-    protected final <R extends Running> R whileRunning(Managed<?, R> one) {
+    protected final <R extends RunningUnit> R whileRunning(ManagedUnit<?, R> one) {
         R running = one.running();
         if (running == null) {
             throw new StorageException(
@@ -241,7 +242,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     }
 
     private void saveCounters() {
-        all.values().stream().filter(Managed::isStarted).forEach(Managed::saveCounters);
+        all.values().stream().filter(ManagedUnit::isStarted).forEach(ManagedUnit::saveCounters);
     }
 
     /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
@@ -254,7 +255,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     public final void activate() {
         change(() -> {
             standby = null;
-            all.values().forEach(Managed::renew);
+            all.values().forEach(ManagedUnit::renew);
             reconcileAll();
         });
     }
@@ -267,14 +268,14 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     /** Whether cluster mode is active, and every shared subscription has been granted or has failed. */
     public final boolean isSharing() {
-        return clustered && wanted().allMatch(Managed::hasTriedToSubscribe);
+        return clustered && wanted().allMatch(ManagedUnit::hasTriedToSubscribe);
     }
 
     /** The number of dead letters of each running bridge or queue. */
     public final Map<String, Long> deadLetterCounts() {
         Map<String, Long> counts = new HashMap<>();
         for (M one : all.values()) {
-            Running present = one.running();
+            RunningUnit present = one.running();
             if (present != null) {
                 counts.put(one.toString(), present.deadLetters().count());
             }
@@ -318,7 +319,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         Set<String> knownSessions = sessions.allClientIds();
         boolean upToDate = !ownership.isShared() || refresh();
         handovers.update(all.values());
-        all.values().forEach(Managed::applyPause);
+        all.values().forEach(ManagedUnit::applyPause);
         String reason = standby;
         if (reason != null) {
             all.values().forEach(one -> one.failed(reason));
@@ -335,13 +336,13 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             sessionCleanup.stop();
             stopDraining();
         }
-        end(all.values().stream().filter(Managed::mustStop).toList());
+        end(all.values().stream().filter(ManagedUnit::mustStop).toList());
         runner.start(all.values().stream().filter(one -> !one.isReconciled()).toList());
         boolean complete = tidied
                 && saved
                 && sessionsEnded
                 && !ownership.isShared()
-                && all.values().stream().allMatch(Managed::isReconciled);
+                && all.values().stream().allMatch(ManagedUnit::isReconciled);
         reconcileIn(complete ? interval() : times.retry());
     }
 
@@ -352,7 +353,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
             return;
         }
         handovers.update(added);
-        added.forEach(Managed::applyPause);
+        added.forEach(ManagedUnit::applyPause);
         runner.start(added.stream().filter(one -> !one.isReconciled()).toList());
         // One reconciliation then covers any number of additions, and retries those that have failed.
         scheduleRetry();
@@ -392,7 +393,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     private List<String> clientIds() {
         return all.values().stream()
-                .map(Managed::clientId)
+                .map(ManagedUnit::clientId)
                 .flatMap(Optional::stream)
                 .toList();
     }
@@ -496,9 +497,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
         }
         draining = true;
         if (active) {
-            change(() -> all.values().forEach(Managed::drain));
+            change(() -> all.values().forEach(ManagedUnit::drain));
         } else {
-            all.values().forEach(Managed::drain);
+            all.values().forEach(ManagedUnit::drain);
         }
     }
 
@@ -514,7 +515,7 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
     protected final void stay(M one) {
         one.stay();
         // A drain of the whole manager ends only when its last unit has resumed.
-        if (all.values().stream().noneMatch(Managed::isDraining)) {
+        if (all.values().stream().noneMatch(ManagedUnit::isDraining)) {
             draining = false;
         }
     }
@@ -526,7 +527,9 @@ public abstract class LifecycleManager<M extends Managed<?, ?>>
 
     @Override
     public List<Progress> remains() {
-        return wanted().filter(Managed::isDraining).map(Managed::remains).toList();
+        return wanted().filter(ManagedUnit::isDraining)
+                .map(ManagedUnit::remains)
+                .toList();
     }
 
     private Stream<M> wanted() {

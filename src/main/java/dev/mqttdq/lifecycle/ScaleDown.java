@@ -3,7 +3,7 @@ package dev.mqttdq.lifecycle;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.Drainable.Kind;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -27,18 +27,18 @@ import org.springframework.stereotype.Component;
 public class ScaleDown implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ScaleDown.class);
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     private final List<Drainable> parts;
     private final LongSupplier nanoTime;
-    private final EventLoop watch;
+    private final SerialLoop watch;
     private volatile boolean asked;
     private volatile long deadlineNanos;
 
     public ScaleDown(List<Drainable> parts, LongSupplier nanoTime) {
         this.parts = List.copyOf(parts);
         this.nanoTime = nanoTime;
-        watch = new EventLoop("scale-down", nanoTime);
+        watch = new SerialLoop("scale-down", nanoTime);
     }
 
     /**
@@ -54,15 +54,15 @@ public class ScaleDown implements AutoCloseable {
             deadlineNanos = nanoTime.getAsLong() + deadline.toNanos();
             asked = true;
             log.info("Drain started, with a timeout of {} s", deadline.toSeconds());
-            watch.execute(this::look);
+            watch.execute(this::checkProgress);
         }
         return report();
     }
 
-    private void look() {
+    private void checkProgress() {
         DrainReport now = report();
         switch (now.state()) {
-            case DRAINING -> watch.schedule(LOOK, this::look);
+            case DRAINING -> watch.schedule(CHECK_INTERVAL, this::checkProgress);
             case DRAINED -> log.info("Drain complete: nothing remains on disk or at the local broker");
             case EXPIRED -> now.all().filter(part -> !part.drained()).forEach(ScaleDown::warn);
             case SERVING -> log.info("Drain cancelled: all bridges were resumed");

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * no other, and a directory is never opened while its previous user is stopping. Confined to the manager's thread,
  * except for {@link #isStopping}.
  */
-final class UnitRunner<M extends Managed<?, ?>> {
+final class UnitRunner<M extends ManagedUnit<?, ?>> {
 
     private static final Logger log = LoggerFactory.getLogger(UnitRunner.class);
     private static final int MAX_LOGGED_NAMES = 10;

@@ -2,7 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
@@ -310,7 +310,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     /** Closes the connection if the client is no longer authorized after a change of users or rules. */
     private void checkAccess() {
-        Access access = context.access().get();
+        AccessControl access = context.access().get();
         if (!over && !(access.stillAdmits(name, hash) && subscriptions.authorize())) {
             disconnect(Disconnect.NOT_AUTHORIZED);
         }

@@ -29,7 +29,7 @@ import org.springframework.core.env.Environment;
 class ListenerConfiguration {
 
     @Bean
-    QueueListener queueListener(
+    MqttListener mqttListener(
             QueueSubscriptions subscriptions,
             MessageQueues queues,
             MqttDqProperties properties,
@@ -51,12 +51,12 @@ class ListenerConfiguration {
                 () -> CapacityRules.clientDescriptors(
                         properties.current(), registry.all().size()),
                 relays::sockets);
-        QueueListener listener = new QueueListener(
+        MqttListener listener = new MqttListener(
                 subscriptions,
                 () -> properties.getQueues().listener(),
                 () -> queues.isEnabled()
                         || !properties.current().listenerBridges().isEmpty(),
-                new QueueListener.Environment(
+                new MqttListener.Environment(
                         bundles,
                         meters,
                         nanoTime,

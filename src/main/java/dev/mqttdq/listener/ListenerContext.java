@@ -1,7 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.ConsumerContext;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  */
 record ListenerContext(
         ConsumerContext consumers,
-        Supplier<Access> access,
+        Supplier<AccessControl> access,
         PasswordAuthenticator logins,
         ClientCertificates certificates,
         ExpiringDevices expiring,

@@ -1,6 +1,6 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.ConsumerContext;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
@@ -30,8 +30,8 @@ final class ListenerWiring {
     /** @param publishBytes the memory for all published messages that are not stored yet */
     static ListenerContext createContext(
             QueueSubscriptions subscriptions,
-            Supplier<Access> access,
-            QueueListener.Environment environment,
+            Supplier<AccessControl> access,
+            MqttListener.Environment environment,
             TaskLoop loop,
             RandomGenerator random,
             long publishBytes) {

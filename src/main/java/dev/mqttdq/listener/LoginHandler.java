@@ -1,7 +1,7 @@
 package dev.mqttdq.listener;
 
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
@@ -282,12 +282,12 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
      * Builds the CONNACK (MQTT 5.0 section 3.2) with the properties that differ from their defaults. The other defaults
      * are correct: wildcards and subscription identifiers are available, topic aliases are not.
      */
-    private MqttMessage accepted(ConnectRequest request, String clientId, boolean goesOn) {
-        Access access = context.access().get();
+    private MqttMessage accepted(ConnectRequest request, String clientId, boolean sessionPresent) {
+        AccessControl access = context.access().get();
         int keepAlive = request.keepAlive(context.limits());
         return MqttMessageBuilders.connAck()
                 .returnCode(MqttConnectReturnCode.CONNECTION_ACCEPTED)
-                .sessionPresent(goesOn)
+                .sessionPresent(sessionPresent)
                 .properties(properties -> {
                     properties
                             .sessionExpiryInterval(request.sessionExpiry(access.maxSessionExpiry())

@@ -1,6 +1,6 @@
 package dev.mqttdq.listener;
 
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Refusal;
@@ -29,13 +29,14 @@ final class PublisherGate {
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(2);
 
     private final Sessions sessions;
-    private final Supplier<Access> access;
+    private final Supplier<AccessControl> access;
     private final Routing routing;
     private final PublishBudget budget;
     private final TaskLoop loop;
     private boolean shuttingDown;
 
-    PublisherGate(Sessions sessions, Supplier<Access> access, Routing routing, PublishBudget budget, TaskLoop loop) {
+    PublisherGate(
+            Sessions sessions, Supplier<AccessControl> access, Routing routing, PublishBudget budget, TaskLoop loop) {
         this.sessions = sessions;
         this.access = access;
         this.routing = routing;

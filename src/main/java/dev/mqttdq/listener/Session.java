@@ -2,7 +2,7 @@ package dev.mqttdq.listener;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.key.Publisher;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.consume.MissingSubscriptions;
@@ -15,7 +15,7 @@ import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.publish.RepeatedPublishes;
 import dev.mqttdq.listener.publish.StallTimer;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.response.ListenerView;
@@ -299,9 +299,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         if (destination.kind() == Destination.Kind.BROKER) {
             // The broker's other subscribers see the property, so it is added only if it is needed.
             boolean noLocal = subscriptions.values().stream().anyMatch(Options::noLocal);
-            return noLocal ? publish.withUserProperty(BridgeMessage.PUBLISHER, name.clientId()) : publish;
+            return noLocal ? publish.withUserProperty(ApplicationMessage.PUBLISHER, name.clientId()) : publish;
         }
-        InboundPublish prepared = publish.withUserProperty(BridgeMessage.PUBLISHER, name.clientId());
+        InboundPublish prepared = publish.withUserProperty(ApplicationMessage.PUBLISHER, name.clientId());
         Publisher identity = context.routing().identityProperties();
         if (identity.from() != null) {
             prepared = prepared.withUserProperty(identity.from(), name.clientId());
@@ -340,7 +340,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
 
     /** A deny rule for a topic does not ask for a client that is stuck reconnecting. */
     private PublishRefusal denial(String topic, boolean closes) {
-        Access access = context.access().get();
+        AccessControl access = context.access().get();
         if (access.locksOut(name, true, topic)) {
             return PublishRefusal.LOCKED_OUT;
         }

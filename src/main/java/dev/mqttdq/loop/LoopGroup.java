@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * A fixed number of threads that any number of {@link EventLoop}s share. Each starts with its first task. Thread-safe.
+ * A fixed number of threads that any number of {@link SerialLoop}s share. Each starts with its first task. Thread-safe.
  */
 public final class LoopGroup implements AutoCloseable {
 

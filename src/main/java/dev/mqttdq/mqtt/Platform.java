@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.loop.ParallelTasks;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -20,7 +21,7 @@ public interface Platform extends AutoCloseable {
     ScheduledExecutorService nextIngressThread();
 
     /** A loop with a thread of its own, whose tasks may block. */
-    dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime);
+    SerialLoop dedicatedLoop(String name, LongSupplier nanoTime);
 
     /** Starts a thread with this name for each task. For rare work that may block for long. */
     Executor newThreads(String name);

@@ -4,7 +4,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.ingress.session.IngressState;
-import dev.mqttdq.lifecycle.Managed;
+import dev.mqttdq.lifecycle.ManagedUnit;
 import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.queues.dispatch.Dispatcher;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * A defined queue, running or not. Its counters survive rebuilds, and its subscriptions wait for it meanwhile. It does
  * not start before its registry entry is durable, because its messages could not be found after a restart.
  */
-final class ManagedQueue extends Managed<PartitionQueue, MessageQueue> {
+final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
     static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
 

@@ -8,16 +8,16 @@ import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.key.KeyEvaluationException;
-import dev.mqttdq.lifecycle.Running;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.lifecycle.RunningUnit;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.queues.dispatch.ConsumerView;
+import dev.mqttdq.queues.dispatch.DispatchCheckpoint;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.Priority;
-import dev.mqttdq.queues.dispatch.SentMark;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.response.queue.DeliveryView;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>The source session and the consumers share a loop, whose thread serves other queues too. Any thread may report
  * consumer events; everything else belongs to the manager's loop.
  */
-final class MessageQueue implements Running, QueueOperations {
+final class MessageQueue implements RunningUnit, QueueOperations {
 
     /** Limits one queue's messages between the socket and storage. */
     private static final long MAX_PENDING_BYTES = 4L << 20;
@@ -74,13 +74,13 @@ final class MessageQueue implements Running, QueueOperations {
     private final PartitionQueue store;
     private final QueueContext context;
     private final ClientRuntime runtime;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Dispatcher dispatcher;
     private final EnqueueCounter enqueued;
     private final QueueIntake intake;
     private final DeadLetters deadLetters;
     private final RepeatedWarning deadLettered;
-    private final SentMark sent;
+    private final DispatchCheckpoint sent;
     /** Each queue has its own session, so that a queue with a full disk blocks no other. */
     private volatile InboundFlow inbound;
 
@@ -101,7 +101,7 @@ final class MessageQueue implements Running, QueueOperations {
         runtime = new ClientRuntime(loop, context.network(), context.clock(), managed.lease());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
         // Keeps message IDs unique across restarts.
-        String run = Long.toString(runtime.wallClock().millis(), Character.MAX_RADIX);
+        String run = Long.toString(runtime.messageClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
         intake = new QueueIntake(settings, managed.commonSettings().publisher(), store, enqueued, idPrefix);
         deadLetters = context.stores()
@@ -116,7 +116,7 @@ final class MessageQueue implements Running, QueueOperations {
                 store,
                 new Dispatcher.Context(
                         loop,
-                        runtime.wallClock(),
+                        runtime.messageClock(),
                         context.network().random(),
                         this::deadLetterUndelivered,
                         managed.definition().id(),
@@ -248,7 +248,7 @@ final class MessageQueue implements Running, QueueOperations {
     }
 
     @Override
-    public StoredMessages.Place send(BridgeMessage message) {
+    public StoredMessages.Place send(ApplicationMessage message) {
         if (stored().waitsAtLimit()) {
             throw new StorageException(
                     StorageException.Kind.IO, "the queue is full; add consumers, or raise its limits");
@@ -361,7 +361,7 @@ final class MessageQueue implements Running, QueueOperations {
     private void deadLetterEvicted(StoredMessage stored, DropReason reason) {
         String why = Evictions.cause(reason);
         DeadLetter letter = new DeadLetter(
-                stored.message(), reason, 0, why, runtime.wallClock().millis());
+                stored.message(), reason, 0, why, runtime.messageClock().millis());
         storeDeadLetter(letter, () -> store.settle(stored.offset(), Settlement.dropped(reason)));
     }
 
@@ -413,17 +413,17 @@ final class MessageQueue implements Running, QueueOperations {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         boolean accepted = !mayCycle
                 && !stored().waitsAtLimit()
-                && intake.append(letter.arrivingNow(runtime.wallClock()), AppendListener.of(stored));
+                && intake.append(letter.arrivingNow(runtime.messageClock()), AppendListener.of(stored));
         return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
     }
 
     /** Completes when another queue's outcomes are stored, or fails if this queue cannot store now. Thread-safe. */
-    CompletableFuture<Void> putOutcomes(List<BridgeMessage> records) {
+    CompletableFuture<Void> putOutcomes(List<ApplicationMessage> records) {
         return OutcomeWriter.append(store, records);
     }
 
     /** Completes when the message is stored. */
-    CompletableFuture<Void> put(BridgeMessage message) {
+    CompletableFuture<Void> put(ApplicationMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         if (!intake.append(message, AppendListener.of(stored))) {
             stored.completeExceptionally(new StorageException(StorageException.Kind.IO, "the message has no key"));
@@ -446,7 +446,7 @@ final class MessageQueue implements Running, QueueOperations {
     @Override
     public int resend(List<Found> found) {
         return deadLetters.resend(found, (letter, listener) -> {
-            store.append(letter.arrivingNow(runtime.wallClock()), listener);
+            store.append(letter.arrivingNow(runtime.messageClock()), listener);
             store.admitPending();
         });
     }

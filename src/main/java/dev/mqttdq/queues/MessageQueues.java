@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import java.util.List;
@@ -37,7 +37,7 @@ public interface MessageQueues {
     void pause(String name, boolean paused);
 
     /** Appends messages in order with their arrival times, and returns when they are durable. */
-    void putAll(String name, List<BridgeMessage> messages);
+    void putAll(String name, List<ApplicationMessage> messages);
 
     /** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
     List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);

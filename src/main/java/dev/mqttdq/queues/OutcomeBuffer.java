@@ -3,7 +3,7 @@ package dev.mqttdq.queues;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.loop.Waiter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -36,7 +36,7 @@ final class OutcomeBuffer {
     private final ManagedQueue managed;
     private final QueueStores stores;
     private final TaskLoop loop;
-    private final Function<List<BridgeMessage>, CompletableFuture<Void>> target;
+    private final Function<List<ApplicationMessage>, CompletableFuture<Void>> target;
     private final BackOff backOff = BackOff.ofDisk();
     private volatile @Nullable CompletableFuture<PartitionQueue> log;
     private volatile @Nullable String problem;
@@ -50,7 +50,7 @@ final class OutcomeBuffer {
             ManagedQueue managed,
             QueueStores stores,
             TaskLoop loop,
-            Function<List<BridgeMessage>, CompletableFuture<Void>> target) {
+            Function<List<ApplicationMessage>, CompletableFuture<Void>> target) {
         this.managed = managed;
         this.stores = stores;
         this.loop = loop;

@@ -1,6 +1,6 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -40,14 +40,19 @@ final class OutcomeEncoder {
         this.clock = clock;
     }
 
-    BridgeMessage encode(Departure departure) {
-        BridgeMessage message = departure.stored().message();
+    ApplicationMessage encode(Departure departure) {
+        ApplicationMessage message = departure.stored().message();
         List<UserProperty> user = new ArrayList<>(message.properties().userProperties());
-        user.removeIf(property ->
-                property.key().equals(BridgeMessage.DELAY) || property.key().equals(BridgeMessage.PUBLISHER));
+        user.removeIf(property -> property.key().equals(ApplicationMessage.DELAY)
+                || property.key().equals(ApplicationMessage.PUBLISHER));
         MessageProperties properties = new MessageProperties(
-                1, null, BridgeMessage.OUTCOME_TYPE, null, message.properties().correlationData(), user);
-        return new BridgeMessage(
+                1,
+                null,
+                ApplicationMessage.OUTCOME_TYPE,
+                null,
+                message.properties().correlationData(),
+                user);
+        return new ApplicationMessage(
                 message.topic(), json(departure), Qos.AT_LEAST_ONCE, false, clock.millis(), properties);
     }
 

@@ -2,10 +2,10 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.validation.OutcomeRules;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.store.Append;
@@ -40,7 +40,7 @@ final class OutcomeWriter {
     private final ManagedQueue managed;
     private final PartitionQueue store;
     private final QueueContext context;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final OutcomeEncoder encoder;
     private final OutcomeBuffer buffer;
     private final RepeatedWarning skipped;
@@ -48,7 +48,7 @@ final class OutcomeWriter {
 
     /** Starts writing. Any thread may call it. */
     OutcomeWriter(
-            ManagedQueue managed, PartitionQueue store, QueueContext context, EventLoop loop, Dispatcher dispatcher) {
+            ManagedQueue managed, PartitionQueue store, QueueContext context, SerialLoop loop, Dispatcher dispatcher) {
         this.managed = managed;
         this.store = store;
         this.context = context;
@@ -66,14 +66,14 @@ final class OutcomeWriter {
      * Appends one batch, or fails if the store cannot write now. Outcomes have no key, so that none replaces another in
      * a last-value queue. Thread-safe.
      */
-    static CompletableFuture<Void> append(PartitionQueue target, List<BridgeMessage> outcomes) {
+    static CompletableFuture<Void> append(PartitionQueue target, List<ApplicationMessage> outcomes) {
         PartitionSnapshot state = target.snapshot();
         if (state.broken()) {
             return failure(state.waitsAtLimit() ? "it is full" : String.valueOf(state.problem()));
         }
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         List<Append> appends = new ArrayList<>();
-        for (BridgeMessage outcome : outcomes) {
+        for (ApplicationMessage outcome : outcomes) {
             CompletableFuture<Void> write = new CompletableFuture<>();
             writes.add(write);
             appends.add(new Append(outcome, null, AppendListener.of(write)));
@@ -92,7 +92,7 @@ final class OutcomeWriter {
                 loop.execute(() -> write(batch.stream().map(encoder::encode).toList())));
     }
 
-    private void write(List<BridgeMessage> outcomes) {
+    private void write(List<ApplicationMessage> outcomes) {
         MessageQueue local = buffer.size() == 0 && mistake().isEmpty() ? localTarget() : null;
         CompletableFuture<Void> written;
         if (local == null) {
@@ -116,7 +116,7 @@ final class OutcomeWriter {
                 loop::execute);
     }
 
-    private CompletableFuture<Void> writeToBuffer(List<BridgeMessage> outcomes) {
+    private CompletableFuture<Void> writeToBuffer(List<ApplicationMessage> outcomes) {
         return buffer.open()
                 .thenComposeAsync(target -> failIfBroken(append(target, outcomes), target::snapshot), loop::execute);
     }
@@ -132,7 +132,7 @@ final class OutcomeWriter {
         return write;
     }
 
-    private CompletableFuture<Void> forward(List<BridgeMessage> outcomes) {
+    private CompletableFuture<Void> forward(List<ApplicationMessage> outcomes) {
         String name = targetName();
         if (name == null) {
             if (!reportedUnset) {

@@ -5,7 +5,7 @@ import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.key.KeyEvaluationException;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.key.Publisher;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
@@ -49,7 +49,7 @@ final class QueueIntake {
     }
 
     /** Returns whether the message is being stored; the listener gets the result. */
-    boolean append(BridgeMessage message, AppendListener listener) {
+    boolean append(ApplicationMessage message, AppendListener listener) {
         try {
             store.append(message, keyOf(message), listener);
             return true;
@@ -61,7 +61,7 @@ final class QueueIntake {
 
     /** Null unless it is a last-value queue. */
     @Nullable
-    String keyOf(BridgeMessage message) throws KeyEvaluationException {
+    String keyOf(ApplicationMessage message) throws KeyEvaluationException {
         KeyRule now = rule;
         if (now.expression() == null) {
             return null;

@@ -14,7 +14,7 @@ import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -289,8 +289,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public void putAll(String name, List<BridgeMessage> messages) {
-        if (messages.stream().allMatch(BridgeMessage::hasOutcomeType)) {
+    public void putAll(String name, List<ApplicationMessage> messages) {
+        if (messages.stream().allMatch(ApplicationMessage::hasOutcomeType)) {
             StoredMessages.answer(owned(name).putOutcomes(messages));
         } else {
             messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);

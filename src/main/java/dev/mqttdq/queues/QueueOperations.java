@@ -2,7 +2,7 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.GroupQuery;
@@ -30,5 +30,5 @@ public interface QueueOperations extends QueueContents {
     int cancel(List<Found> messages);
 
     /** Stores a message durably and returns its ID, or fails if the queue is full or finds no key. */
-    Place send(BridgeMessage message);
+    Place send(ApplicationMessage message);
 }

@@ -2,8 +2,8 @@ package dev.mqttdq.queues;
 
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.lifecycle.UnitState;
-import dev.mqttdq.message.BridgeMessage;
-import dev.mqttdq.queues.dispatch.SentMark;
+import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.queues.dispatch.DispatchCheckpoint;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.LogId;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stored state of each queue: its log, its dead letters, its buffered outcomes, and the catalog entries
  * {@code <id>.sent}
- * ({@link SentMark}) and {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits nothing. Methods
- * throw {@link StorageException}.
+ * ({@link DispatchCheckpoint}) and {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits
+ * nothing. Methods throw {@link StorageException}.
  */
 final class QueueStores {
 
@@ -73,8 +73,8 @@ final class QueueStores {
         return partitions.begin(engine.outcomeLog(definition.id()), id, settings, counters);
     }
 
-    SentMark sent(String id, @Nullable ToIntFunction<BridgeMessage> priority) {
-        return new SentMark(engine.catalog(), key(id, SENT), priority);
+    DispatchCheckpoint sent(String id, @Nullable ToIntFunction<ApplicationMessage> priority) {
+        return new DispatchCheckpoint(engine.catalog(), key(id, SENT), priority);
     }
 
     UnitState state(String id, QueueCounters counters) {

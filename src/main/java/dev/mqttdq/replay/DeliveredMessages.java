@@ -2,7 +2,7 @@ package dev.mqttdq.replay;
 
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
@@ -51,7 +51,7 @@ public final class DeliveredMessages {
     private static final long DISORDER_MILLIS = 10_000;
 
     /** @param message with its original arrival time */
-    public record DeliveredMessage(long offset, BridgeMessage message, long deliveredAtMillis) {}
+    public record DeliveredMessage(long offset, ApplicationMessage message, long deliveredAtMillis) {}
 
     /** @param next where to continue; null after the last message */
     public record Page(
@@ -184,7 +184,7 @@ public final class DeliveredMessages {
             skip(NO_ROOM);
             return;
         }
-        BridgeMessage message = delivered.message();
+        ApplicationMessage message = delivered.message();
         long weight = message.weight();
         if (pendingBytes.get() >= MAX_PENDING_BYTES) {
             skip("the disk is too slow or failing");
@@ -272,7 +272,7 @@ public final class DeliveredMessages {
                         callbacks);
     }
 
-    static boolean hasExpired(BridgeMessage message, Duration maxAge, long nowMillis) {
+    static boolean hasExpired(ApplicationMessage message, Duration maxAge, long nowMillis) {
         return message.unexpired(nowMillis).isEmpty()
                 || (!maxAge.isZero() && nowMillis - message.arrivedAtMillis() >= maxAge.toMillis());
     }

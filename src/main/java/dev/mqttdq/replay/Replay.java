@@ -1,7 +1,7 @@
 package dev.mqttdq.replay;
 
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.replay.ReplayProgress.State;
 import dev.mqttdq.store.Append;
@@ -43,7 +43,7 @@ final class Replay {
     private final ReplayRange range;
     private final DeliveredMessages kept;
     private final Replays.Target target;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final InstantSource clock;
     private final AtomicReference<ReplayProgress> progress;
     private final Deque<DeliveredMessages.DeliveredMessage> read = new ArrayDeque<>();
@@ -72,7 +72,7 @@ final class Replay {
             ReplayRange range,
             DeliveredMessages kept,
             Replays.Target target,
-            EventLoop loop,
+            SerialLoop loop,
             InstantSource clock) {
         this.bridge = bridge;
         this.range = range;
@@ -113,7 +113,7 @@ final class Replay {
     }
 
     /** A replayed message was delivered, perhaps one that a cancelled replay left in the queue. Any thread may call. */
-    void delivered(BridgeMessage message) {
+    void delivered(ApplicationMessage message) {
         if (message.arrivedAtMillis() >= firstChunkMillis) {
             update(now -> new ReplayProgress(
                     range, now.state(), now.messages(), now.bytes(), now.sent(), now.delivered() + 1, now.reason()));
@@ -231,15 +231,16 @@ final class Replay {
         lastChunkMillis = now;
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         for (long weight = 0; weight < chunkWeight && !read.isEmpty(); ) {
-            BridgeMessage original = read.remove().message();
-            BridgeMessage corrected = original.correctedBy(clock);
+            ApplicationMessage original = read.remove().message();
+            ApplicationMessage corrected = original.correctedBy(clock);
             if (!DeliveredMessages.hasExpired(corrected, maxAge(), now)) {
                 // It arrives anew, so that it does not count as an old backlog.
                 MessageProperties remaining =
                         corrected.unexpired(now).orElseThrow().properties();
                 CompletableFuture<Void> written = new CompletableFuture<>();
                 target.append(
-                        new BridgeMessage(original.topic(), original.payload(), original.qos(), false, now, remaining),
+                        new ApplicationMessage(
+                                original.topic(), original.payload(), original.qos(), false, now, remaining),
                         Append.replayedKey(original.arrivedAtMillis()),
                         AppendListener.of(written));
                 writes.add(written);

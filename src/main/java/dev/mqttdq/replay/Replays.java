@@ -1,7 +1,7 @@
 package dev.mqttdq.replay;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
@@ -47,7 +47,7 @@ public final class Replays {
         /** Whether no message that arrived up to this time is still queued or in flight. */
         boolean isSettledThrough(long arrivalMillis);
 
-        void append(BridgeMessage message, String key, AppendListener listener);
+        void append(ApplicationMessage message, String key, AppendListener listener);
 
         /** The size of the queued messages. */
         long backlogBytes();
@@ -92,7 +92,7 @@ public final class Replays {
         this.target = target;
         this.runtime = runtime;
         kept = new DeliveredMessages(
-                bridge, partition, runtime.wallClock(), runtime.loop()::nanoTime, runtime.loop()::execute);
+                bridge, partition, runtime.messageClock(), runtime.loop()::nanoTime, runtime.loop()::execute);
     }
 
     public DeliveredMessages delivered() {
@@ -194,7 +194,7 @@ public final class Replays {
      */
     public boolean start(ReplayRange range, DeliveredMessages.@Nullable Span previewed) {
         Replay before = latest.get();
-        Replay next = new Replay(bridge, range, kept, target, runtime.loop(), runtime.wallClock());
+        Replay next = new Replay(bridge, range, kept, target, runtime.loop(), runtime.messageClock());
         if ((before != null && before.progress().state().isActive()) || !latest.compareAndSet(before, next)) {
             return false;
         }

@@ -1,14 +1,14 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of {@link PartitionQueue#append(BridgeMessage, String, AppendListener)}.
+ * The arguments of {@link PartitionQueue#append(ApplicationMessage, String, AppendListener)}.
  *
  * @param bound the maximum size of its record
  */
-public record Append(BridgeMessage message, @Nullable String key, AppendListener listener, long bound) {
+public record Append(ApplicationMessage message, @Nullable String key, AppendListener listener, long bound) {
 
     /** The key of a bridge's resent dead letter, which under {@code keep = latest} must not replace a newer value. */
     public static final String RESENT = "resent";
@@ -39,7 +39,7 @@ public record Append(BridgeMessage message, @Nullable String key, AppendListener
         return key != null && key.startsWith(RESTORED);
     }
 
-    public Append(BridgeMessage message, @Nullable String key, AppendListener listener) {
+    public Append(ApplicationMessage message, @Nullable String key, AppendListener listener) {
         this(message, key, listener, RecordSize.HEADER_BYTES + RecordSize.bound(message, key));
     }
 }

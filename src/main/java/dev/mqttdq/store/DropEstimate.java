@@ -1,7 +1,7 @@
 package dev.mqttdq.store;
 
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -69,7 +69,7 @@ public final class DropEstimate {
     }
 
     /** The messages beyond this many with the same key. */
-    public long abovePerKey(long maxMessages, Function<BridgeMessage, String> key) {
+    public long abovePerKey(long maxMessages, Function<ApplicationMessage, String> key) {
         // Hashes bound the memory, whatever the length of the keys.
         Map<UUID, Long> counts = new HashMap<>();
         long stride = leadingOffsets(any -> true) / WINDOWS;
@@ -100,7 +100,7 @@ public final class DropEstimate {
     }
 
     /** Finds by exponential search how many offsets at the start have matching messages. */
-    private long leadingOffsets(Predicate<BridgeMessage> matching) {
+    private long leadingOffsets(Predicate<ApplicationMessage> matching) {
         long step = 1;
         while (matchesAt(step - 1, matching)) {
             step *= 2;
@@ -114,7 +114,7 @@ public final class DropEstimate {
         return count;
     }
 
-    private boolean matchesAt(long distance, Predicate<BridgeMessage> matching) {
+    private boolean matchesAt(long distance, Predicate<ApplicationMessage> matching) {
         return read(stored.firstOffset() + distance, 1).stream()
                 .map(StoredMessage::message)
                 .anyMatch(matching);

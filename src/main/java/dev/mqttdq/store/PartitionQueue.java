@@ -1,6 +1,6 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.Set;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Order.</b> Messages are dispatched in the order of appending. Each is dispatched once, until {@link #rewind},
  * {@link #release} or {@link #retry} makes it due again. A message leaves the queue when it is settled. Settling out of
  * order is allowed, and never removes another message. With {@link PartitionSettings#priority}, the first due message
- * of the highest priority comes next. A message with {@link BridgeMessage#DELAY} is not due before its time, and blocks
- * no other.
+ * of the highest priority comes next. A message with {@link ApplicationMessage#DELAY} is not due before its time, and
+ * blocks no other.
  *
  * <p><b>Durability.</b> {@link AppendListener#stored} means that the message survives a crash of the process and, with
  * {@link PartitionSettings#syncAlways}, a power failure: all waiting messages are written as one batch with one fsync.
@@ -76,7 +76,7 @@ import org.jspecify.annotations.Nullable;
 public interface PartitionQueue extends AutoCloseable {
 
     /** Appends a message without a key; the listener is notified when it is on disk. */
-    default void append(BridgeMessage message, AppendListener listener) {
+    default void append(ApplicationMessage message, AppendListener listener) {
         append(message, null, listener);
     }
 
@@ -86,7 +86,7 @@ public interface PartitionQueue extends AutoCloseable {
      * @param key in a last-value queue, a later message with the same key replaces this one. It may be empty, and is
      *     null for a message that is never replaced. Other partitions only store it.
      */
-    default void append(BridgeMessage message, @Nullable String key, AppendListener listener) {
+    default void append(ApplicationMessage message, @Nullable String key, AppendListener listener) {
         append(List.of(new Append(message, key, listener)));
     }
 

@@ -1,6 +1,6 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.time.Duration;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public record PartitionSettings(
         boolean syncAlways,
         Use use,
         QueueLimits limits,
-        @Nullable ToIntFunction<BridgeMessage> priority,
+        @Nullable ToIntFunction<ApplicationMessage> priority,
         Duration commitInterval,
         boolean waitsWhenFull,
         int groupLevels,
@@ -66,7 +66,7 @@ public record PartitionSettings(
             boolean syncAlways,
             Use use,
             QueueLimits limits,
-            @Nullable ToIntFunction<BridgeMessage> priority) {
+            @Nullable ToIntFunction<ApplicationMessage> priority) {
         this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false, 0, false, false);
     }
 
@@ -86,7 +86,7 @@ public record PartitionSettings(
     }
 
     /** A copy with this priority function, or none. */
-    public PartitionSettings preferring(@Nullable ToIntFunction<BridgeMessage> other) {
+    public PartitionSettings preferring(@Nullable ToIntFunction<ApplicationMessage> other) {
         return new PartitionSettings(
                 segmentBytes,
                 maxTotalBytes,

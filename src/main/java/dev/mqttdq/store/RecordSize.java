@@ -1,6 +1,6 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.UserProperty;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ public final class RecordSize {
     private RecordSize() {}
 
     /** An upper bound of the encoded size; exact except for the UTF-8 length of its strings. */
-    public static long bound(BridgeMessage message, @Nullable String key) {
+    public static long bound(ApplicationMessage message, @Nullable String key) {
         long bytes = FIXED_BYTES + bound(key) + bound(message.topic()) + message.payload().length;
         MessageProperties properties = message.properties();
         if (properties.isEmpty()) {

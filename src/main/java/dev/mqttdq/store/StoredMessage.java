@@ -1,6 +1,6 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,4 +10,4 @@ import org.jspecify.annotations.Nullable;
  * @param key the key that it was appended with
  */
 public record StoredMessage(
-        long offset, BridgeMessage message, @Nullable String key) {}
+        long offset, ApplicationMessage message, @Nullable String key) {}

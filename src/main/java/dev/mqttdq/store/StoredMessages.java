@@ -4,7 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ public final class StoredMessages {
      * @param from null to begin
      * @throws StorageException if a disk fails or does not respond
      */
-    public Page find(Predicate<BridgeMessage> wanted, int limit, @Nullable Place from) {
+    public Page find(Predicate<ApplicationMessage> wanted, int limit, @Nullable Place from) {
         return find(ALL, wanted, limit, from);
     }
 
@@ -93,7 +93,7 @@ public final class StoredMessages {
                 .findFirst();
     }
 
-    private Page find(TopicFilter scope, Predicate<BridgeMessage> wanted, int limit, @Nullable Place from) {
+    private Page find(TopicFilter scope, Predicate<ApplicationMessage> wanted, int limit, @Nullable Place from) {
         List<Found> found = new ArrayList<>();
         Place next = from == null ? new Place(0, 0) : from;
         long bytes = 0;

@@ -1,6 +1,6 @@
 package dev.mqttdq.traffic;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * The latest delivered messages that match a filter. Viewers read it with a cursor, and the bridge overwrites it
  * without regard to them, so a slow viewer misses messages and never slows the bridge. Thread-safe.
  */
-public final class Tail implements Consumer<BridgeMessage> {
+public final class Tail implements Consumer<ApplicationMessage> {
 
     /** Payloads are shown up to this length. */
     public static final int PAYLOAD_BYTES = 4 << 10;
@@ -25,7 +25,7 @@ public final class Tail implements Consumer<BridgeMessage> {
     /** Distinguishes the cursors of this tail from those of other instances and of earlier tails. */
     private final String prefix = UUID.randomUUID().toString().substring(0, 8) + "-";
 
-    private final Predicate<BridgeMessage> filter;
+    private final Predicate<ApplicationMessage> filter;
     private final Deque<TailedMessage> entries = new ArrayDeque<>();
     private long bytes;
     private long total;
@@ -34,7 +34,7 @@ public final class Tail implements Consumer<BridgeMessage> {
      * @param message with at most one payload byte more than is shown
      * @param size of the whole payload
      */
-    public record TailedMessage(BridgeMessage message, int size) {}
+    public record TailedMessage(ApplicationMessage message, int size) {}
 
     /**
      * @param missed messages that were overwritten before this read
@@ -42,21 +42,21 @@ public final class Tail implements Consumer<BridgeMessage> {
      */
     public record Page(List<TailedMessage> entries, long missed, boolean resumed, String cursor) {}
 
-    Tail(Predicate<BridgeMessage> filter) {
+    Tail(Predicate<ApplicationMessage> filter) {
         this.filter = filter;
     }
 
     @Override
-    public void accept(BridgeMessage message) {
+    public void accept(ApplicationMessage message) {
         if (filter.test(message)) {
             add(new TailedMessage(truncated(message), message.payload().length));
         }
     }
 
-    private static BridgeMessage truncated(BridgeMessage message) {
+    private static ApplicationMessage truncated(ApplicationMessage message) {
         return message.payload().length <= PAYLOAD_BYTES
                 ? message
-                : new BridgeMessage(
+                : new ApplicationMessage(
                         message.topic(),
                         Arrays.copyOf(message.payload(), PAYLOAD_BYTES + 1),
                         message.qos(),

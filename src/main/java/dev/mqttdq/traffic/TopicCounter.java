@@ -1,6 +1,6 @@
 package dev.mqttdq.traffic;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.response.TopicCounts;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
  * batches. Counts are exact up to {@value #CAPACITY} topics. Beyond that, a count is too low by at most the reported
  * error, which is at most 1/{@value #KEPT} of the total. Thread-safe.
  */
-final class TopicCounter implements Consumer<BridgeMessage> {
+final class TopicCounter implements Consumer<ApplicationMessage> {
 
     static final int CAPACITY = 1_024;
 
@@ -64,7 +64,7 @@ final class TopicCounter implements Consumer<BridgeMessage> {
     }
 
     @Override
-    public void accept(BridgeMessage message) {
+    public void accept(ApplicationMessage message) {
         String topic = message.topic();
         long size = topic.getBytes(StandardCharsets.UTF_8).length + (long) message.payload().length;
         add(topic.length() <= MAX_TOPIC_CHARS ? topic : shortened(topic), size);

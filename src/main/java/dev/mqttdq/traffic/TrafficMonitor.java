@@ -2,7 +2,7 @@ package dev.mqttdq.traffic;
 
 import dev.mqttdq.bridge.DeliveryTap;
 import dev.mqttdq.bridge.UnknownBridgeException;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.response.TopicCounts;
 import dev.mqttdq.startup.DataPath;
@@ -61,7 +61,7 @@ public final class TrafficMonitor implements DataPath {
 
     private record TailKey(String bridge, TopicFilter filter) {}
 
-    private static final class Attached<T extends Consumer<BridgeMessage>> {
+    private static final class Attached<T extends Consumer<ApplicationMessage>> {
         final T observer;
         final DeliveryTap tap;
         long usedAt;
@@ -122,7 +122,7 @@ public final class TrafficMonitor implements DataPath {
         return use(tails, key, tap, () -> new Tail(message -> all || key.filter.matches(message.topic())));
     }
 
-    private <K, T extends Consumer<BridgeMessage>> T use(
+    private <K, T extends Consumer<ApplicationMessage>> T use(
             Map<K, Attached<T>> attached, K key, DeliveryTap tap, Supplier<T> factory) {
         Attached<T> present = attached.get(key);
         if (present != null && !present.tap.equals(tap)) {
@@ -158,7 +158,7 @@ public final class TrafficMonitor implements DataPath {
         return nanoTime.getAsLong() - usedAt >= LINGER.toNanos();
     }
 
-    private <T extends Consumer<BridgeMessage>> void detachUnused(Map<?, Attached<T>> attached) {
+    private <T extends Consumer<ApplicationMessage>> void detachUnused(Map<?, Attached<T>> attached) {
         attached.values().removeIf(one -> {
             boolean unused = hasLapsed(one.usedAt);
             if (unused) {

@@ -4,7 +4,7 @@ import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +64,7 @@ sealed interface ProbeFraming {
             position++;
             BatchHeader.Section section =
                     new BatchHeader.Section(stream, null, List.of(new PositionRange(position, position)));
-            BridgeMessage message = new BridgeMessage(
+            ApplicationMessage message = new ApplicationMessage(
                     topic,
                     PLAIN.wrap(text),
                     Qos.AT_LEAST_ONCE,

@@ -9,7 +9,7 @@ import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.transport.TlsClients;
@@ -32,7 +32,7 @@ final class ProbeVerifier implements Verifier {
     private final MqttDqProperties properties;
     private final BridgeOperations bridges;
     private final ClusterViews cluster;
-    private final QueueListener listener;
+    private final MqttListener listener;
     private final Flows flows;
     private final TlsClients tls;
     private final Network network;
@@ -43,7 +43,7 @@ final class ProbeVerifier implements Verifier {
             MqttDqProperties properties,
             BridgeOperations bridges,
             ClusterViews cluster,
-            QueueListener listener,
+            MqttListener listener,
             Flows flows,
             TlsClients tls,
             Network network,

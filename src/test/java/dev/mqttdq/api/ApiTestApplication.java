@@ -13,7 +13,7 @@ import dev.mqttdq.fleet.FleetView;
 import dev.mqttdq.fleet.Report;
 import dev.mqttdq.fleet.Site;
 import dev.mqttdq.lifecycle.History;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Relays;
@@ -98,7 +98,7 @@ class ApiTestApplication {
     }
 
     @Bean
-    QueueListener queueListener(MeterRegistry meters) {
+    MqttListener mqttListener(MeterRegistry meters) {
         return Listeners.listener(Switch.OFF, 0, meters);
     }
 

@@ -7,7 +7,7 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.deadletter.QueueContents;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;
@@ -117,7 +117,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     }
 
     /** What the remotes of all bridges do not take. */
-    synchronized void refused(BridgeMessage message, String note) {
+    synchronized void refused(ApplicationMessage message, String note) {
         dead.append(message, note, new AppendListener() {
             @Override
             public void stored() {}

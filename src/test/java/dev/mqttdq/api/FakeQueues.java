@@ -5,7 +5,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueueView;
@@ -90,7 +90,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public void putAll(String name, List<BridgeMessage> messages) {
+    public void putAll(String name, List<ApplicationMessage> messages) {
         throw new UnsupportedOperationException("there are no peers");
     }
 
@@ -279,7 +279,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public StoredMessages.Place send(BridgeMessage message) {
+    public StoredMessages.Place send(ApplicationMessage message) {
         throw new UnsupportedOperationException("needs a real queue");
     }
 }

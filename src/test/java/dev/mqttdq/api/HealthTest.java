@@ -12,7 +12,7 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.validation.MessageQueueReader;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.response.queue.QueueStats;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class HealthTest {
     private final LocalNode node = new LocalNode("node-a", bridges, () -> Instant.EPOCH, Duration.ofSeconds(5));
     private final HealthIndicator health = ActuatorConfiguration.bridgesHealthIndicator(node);
     private final FakeQueues queues = new FakeQueues();
-    private final QueueListener listener = Listeners.listener(Switch.OFF, 0, new SimpleMeterRegistry());
+    private final MqttListener listener = Listeners.listener(Switch.OFF, 0, new SimpleMeterRegistry());
     private final HealthIndicator started = ActuatorConfiguration.startedHealthIndicator(node, queues, listener);
 
     @BeforeEach
@@ -183,7 +183,7 @@ class HealthTest {
 
     @Test
     void isNotReadyBeforeTheListenerHasTriedItsPort() {
-        QueueListener unstarted = Listeners.listener(Switch.ON, 0, new SimpleMeterRegistry());
+        MqttListener unstarted = Listeners.listener(Switch.ON, 0, new SimpleMeterRegistry());
 
         assertThat(told(ActuatorConfiguration.startedHealthIndicator(node, queues, unstarted))
                         .getStatus())

@@ -3,7 +3,7 @@ package dev.mqttdq.api;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.listener.FakeRouting;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -34,12 +34,12 @@ final class Listeners {
     }
 
     /** Not started yet. */
-    static QueueListener listener(Switch enabled, int port, MeterRegistry meters) {
-        return new QueueListener(
+    static MqttListener listener(Switch enabled, int port, MeterRegistry meters) {
+        return new MqttListener(
                 new NoQueues(),
                 () -> new Listener(enabled, null, port, 0, false, null, Duration.ZERO, Map.of(), List.of()),
                 () -> true,
-                new QueueListener.Environment(
+                new MqttListener.Environment(
                         new DefaultSslBundleRegistry(),
                         meters,
                         System::nanoTime,

@@ -4,7 +4,7 @@ import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import java.io.IOException;
@@ -111,8 +111,8 @@ class MessagesApiTest {
 
     @Test
     void aFailedExportDoesNotLookComplete() {
-        BridgeMessage message =
-                new BridgeMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        ApplicationMessage message =
+                new ApplicationMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         IntStream.range(0, 1_500).forEach(number -> operations.refused(message, "hung_up 3 0 x"));
         operations.refused(message, "unreadable");
 

@@ -10,7 +10,7 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.cluster.view.QueueNode;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -95,7 +95,8 @@ class OpenApiTest {
                 new Http(port).get(PluginApi.BASE + "/openapi.json").body());
         operations.startAnew(FakeOperations.ORPHAN);
         operations.refused(
-                new BridgeMessage("alarms/3/picture", new byte[3], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                new ApplicationMessage(
+                        "alarms/3/picture", new byte[3], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                 "packet_too_large 0 1768467600000 too large");
         configuration.isFine();
         queues.startAnew();
@@ -338,7 +339,7 @@ class OpenApiTest {
             bridges.are(healthy("test").build());
             operations.startAnew(new OrphanQueue("test", new LogId("/data/test"), 1));
             operations.refused(
-                    new BridgeMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                    new ApplicationMessage("a", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                     "hung_up 3 0 x");
             queues.startAnew();
             queues.create(FakeQueues.queue("test", "a"));

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.api.actuator.ActuatorConfiguration;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -22,7 +22,7 @@ class QueueListenerHealthTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    private @Nullable QueueListener listener;
+    private @Nullable MqttListener listener;
 
     @AfterEach
     void stop() {
@@ -33,7 +33,7 @@ class QueueListenerHealthTest {
 
     @Test
     void reportsThePort() {
-        QueueListener started = start(0);
+        MqttListener started = start(0);
         int port = await().atMost(PATIENCE)
                 .until(started::port, OptionalInt::isPresent)
                 .orElseThrow();
@@ -47,7 +47,7 @@ class QueueListenerHealthTest {
     @Test
     void staysUpWithoutAPortAndReportsTheReason() throws Exception {
         try (ServerSocket taken = new ServerSocket(0)) {
-            QueueListener started = start(taken.getLocalPort());
+            MqttListener started = start(taken.getLocalPort());
             await().atMost(PATIENCE).until(() -> started.problem().isPresent());
 
             HealthIndicator health = ActuatorConfiguration.queueListenerHealthIndicator(started);
@@ -65,8 +65,8 @@ class QueueListenerHealthTest {
         return meters.get("mqtt_dq_listener_problem").gauge().value();
     }
 
-    private QueueListener start(int port) {
-        QueueListener started = Listeners.listener(Switch.ON, port, meters);
+    private MqttListener start(int port) {
+        MqttListener started = Listeners.listener(Switch.ON, port, meters);
         listener = started;
         started.start();
         return started;

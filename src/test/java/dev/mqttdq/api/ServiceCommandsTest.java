@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.cli.support.ExitCode;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.response.Responses;
@@ -97,8 +97,8 @@ class ServiceCommandsTest {
 
     @Test
     void tailReportsMissedMessages() throws Exception {
-        BridgeMessage large =
-                new BridgeMessage("a", new byte[5_000], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        ApplicationMessage large =
+                new ApplicationMessage("a", new byte[5_000], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         FutureTask<String> tail = new FutureTask<>(() -> run("tail to-cloud --count=200 --json", ExitCode.OK));
         new Thread(tail).start();
         await().until(() -> {
@@ -232,8 +232,8 @@ class ServiceCommandsTest {
     }
 
     private void deadLetters(int count, String note) {
-        BridgeMessage message =
-                new BridgeMessage("a\nb", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        ApplicationMessage message =
+                new ApplicationMessage("a\nb", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         IntStream.range(0, count).forEach(number -> operations.refused(message, note));
     }
 

@@ -2,7 +2,7 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.response.queue.QueueStats;
@@ -45,7 +45,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
             String payload = camera ? "frame ".repeat(900) : "{\"value\": %d, \"note\": \"<img src=x>\"}".formatted(i);
             operations
                     .tap("to-cloud")
-                    .delivered(new BridgeMessage(
+                    .delivered(new ApplicationMessage(
                             camera ? "devices/3/camera" : "devices/" + i % 5 + "/temp",
                             payload.getBytes(StandardCharsets.UTF_8),
                             Qos.AT_LEAST_ONCE,
@@ -58,7 +58,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
     private void deadLetters() {
         for (int i = 0; i < 3; i++) {
             operations.refused(
-                    new BridgeMessage(
+                    new ApplicationMessage(
                             "alarms/" + i + "/picture",
                             "{\"value\": %d} <img src=x>".formatted(i).getBytes(StandardCharsets.UTF_8),
                             Qos.AT_LEAST_ONCE,

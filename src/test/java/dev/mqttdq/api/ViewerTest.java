@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.cli.support.ExitCode;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -72,7 +72,7 @@ class ViewerTest {
                 null, null, "text/plain", null, new byte[] {1}, List.of(new UserProperty("patient", "4711-x")));
         operations
                 .waitingQueue()
-                .append(new BridgeMessage("devices/2", new byte[0], Qos.AT_LEAST_ONCE, false, 0, properties));
+                .append(new ApplicationMessage("devices/2", new byte[0], Qos.AT_LEAST_ONCE, false, 0, properties));
 
         assertThat(viewer("GET", path).body())
                 .contains("devices/2", "text/plain", "\"redacted\":true")
@@ -115,7 +115,7 @@ class ViewerTest {
                 MessageProperties.NONE.withUserProperties(List.of(new UserProperty("patient", "4711-x")));
         operations
                 .tap("a")
-                .delivered(new BridgeMessage(
+                .delivered(new ApplicationMessage(
                         "devices/2",
                         "private".getBytes(StandardCharsets.UTF_8),
                         Qos.AT_LEAST_ONCE,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.manual.ManualPage;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -52,7 +52,7 @@ class BatchCodecTest {
         return bytes.toByteArray();
     }
 
-    private static BatchCodec.Batch batch(List<BridgeMessage> messages) {
+    private static BatchCodec.Batch batch(List<ApplicationMessage> messages) {
         BatchHeader.Section section =
                 new BatchHeader.Section("s", 4L, List.of(new PositionRange(7, 6L + messages.size())));
         return new BatchCodec.Batch(new BatchHeader(3, true, List.of(section)), messages);
@@ -72,7 +72,7 @@ class BatchCodecTest {
     }
 
     @SuppressWarnings("NullAway") // It cannot read the annotation of an array component from a class file.
-    private static BridgeMessage message(Random random) {
+    private static ApplicationMessage message(Random random) {
         MessageProperties properties = new MessageProperties(
                 random.nextBoolean() ? null : 1,
                 random.nextBoolean() ? null : random.nextLong(1L << 32),
@@ -85,7 +85,8 @@ class BatchCodecTest {
         byte[] payload = random.nextBoolean()
                 ? bytes(random, random.nextInt(6))
                 : text(random).getBytes(StandardCharsets.UTF_8);
-        return new BridgeMessage(text(random), payload, Qos.of(random.nextInt(3)), random.nextBoolean(), 5, properties);
+        return new ApplicationMessage(
+                text(random), payload, Qos.of(random.nextInt(3)), random.nextBoolean(), 5, properties);
     }
 
     @Test
@@ -156,7 +157,7 @@ class BatchCodecTest {
     void aLargeTextWithManyQuotesFitsTheLimitOfAReceiverThatAcceptsItsSize() throws InvalidBatchException {
         byte[] csv = "\"1\",\"2\"\n".repeat(500_000).getBytes(StandardCharsets.UTF_8);
         byte[] batch = BatchCodec.encode(
-                batch(List.of(new BridgeMessage("t", csv, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE))));
+                batch(List.of(new ApplicationMessage("t", csv, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE))));
 
         assertThat(BatchCodec.decode(batch, "", 0, csv.length * 3L / 2)
                         .messages()
@@ -205,9 +206,12 @@ class BatchCodecTest {
             String line = lineWith(1 << random.nextInt(7), (1 << random.nextInt(4)) - 1);
             byte[] batch = gzip(HEADER.replace("[0,0]", "[1," + messages + "]") + line.repeat(messages));
             try {
-                List<BridgeMessage> unpacked = BatchCodec.decode(batch, "b".repeat(256 << random.nextInt(8)), 0, LIMIT)
+                List<ApplicationMessage> unpacked = BatchCodec.decode(
+                                batch, "b".repeat(256 << random.nextInt(8)), 0, LIMIT)
                         .messages();
-                assertThat(unpacked.stream().mapToLong(BridgeMessage::weight).sum())
+                assertThat(unpacked.stream()
+                                .mapToLong(ApplicationMessage::weight)
+                                .sum())
                         .isLessThanOrEqualTo(LIMIT + (4 << 20));
                 accepted++;
             } catch (InvalidBatchException e) {
@@ -268,8 +272,8 @@ class BatchCodecTest {
     @CsvSource({"100, 500", "10000, 6", "60000, 1"})
     void incompressiblePayloadsGrowByAtMostFivePercent(int bytes, int count) {
         Random random = new Random(4);
-        List<BridgeMessage> messages = IntStream.range(0, count)
-                .mapToObj(index -> new BridgeMessage(
+        List<ApplicationMessage> messages = IntStream.range(0, count)
+                .mapToObj(index -> new ApplicationMessage(
                         "devices/" + index % 16,
                         bytes(random, bytes),
                         Qos.AT_LEAST_ONCE,
@@ -298,7 +302,7 @@ class BatchCodecTest {
                 LIMIT);
 
         assertThat(batch.messages())
-                .extracting(BridgeMessage::topic)
+                .extracting(ApplicationMessage::topic)
                 .containsExactly("devices/7/temp", "devices/7/raw");
         assertThat(BatchCodec.encode(batch)).isEqualTo(gzip(examples.get(0)));
         assertThat(new String(
@@ -319,14 +323,14 @@ class BatchCodecTest {
         assertThat(batch.messages())
                 .usingRecursiveComparison()
                 .isEqualTo(List.of(
-                        new BridgeMessage(
+                        new ApplicationMessage(
                                 "site/devices/7/temp",
                                 "{\"c\":21.5}".getBytes(StandardCharsets.UTF_8),
                                 Qos.AT_LEAST_ONCE,
                                 true,
                                 0,
                                 MessageProperties.NONE),
-                        new BridgeMessage(
+                        new ApplicationMessage(
                                 "site/devices/7/raw",
                                 new byte[] {0, 1, -1},
                                 Qos.EXACTLY_ONCE,

@@ -3,7 +3,7 @@ package dev.mqttdq.batch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -97,7 +97,7 @@ class BatchFuzzTest {
         try {
             BatchCodec.Batch batch = BatchCodec.decode(batch(random), topic + "/", 0, BatchCodec.MIN_UNPACKED_BYTES);
             assertThat(batch.messages().stream()
-                            .mapToLong(BridgeMessage::weight)
+                            .mapToLong(ApplicationMessage::weight)
                             .sum())
                     .isLessThanOrEqualTo(2 * BatchCodec.MIN_UNPACKED_BYTES);
             assertThat(batch.header().streams().stream()

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.mqttdq.manual.ManualPage;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -47,8 +47,8 @@ class BatchOverheadTest {
     }
 
     private void check(String row, Supplier<byte[]> payloads) {
-        List<BridgeMessage> messages = IntStream.range(0, MESSAGES)
-                .mapToObj(index -> new BridgeMessage(
+        List<ApplicationMessage> messages = IntStream.range(0, MESSAGES)
+                .mapToObj(index -> new ApplicationMessage(
                         "devices/" + index % 10 + "/state",
                         payloads.get(),
                         Qos.AT_LEAST_ONCE,
@@ -77,7 +77,7 @@ class BatchOverheadTest {
         }
     }
 
-    private static long batched(List<BridgeMessage> messages, int size) {
+    private static long batched(List<ApplicationMessage> messages, int size) {
         long bytes = 0;
         for (int from = 0; from < MESSAGES; from += size) {
             long first = 10_000L + from;

@@ -1,7 +1,7 @@
 package dev.mqttdq.bench;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.AppendListener;
@@ -127,7 +127,7 @@ final class StoreBench {
 
     private Cost appendToQueue(int group, long nanos) throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory(base, "queue");
-        BridgeMessage message = message();
+        ApplicationMessage message = message();
         try (PartitionQueue queue = open(directory)) {
             long count = 0;
             Cost start = Cost.begin();
@@ -246,7 +246,8 @@ final class StoreBench {
                         .begin(DiskLogStore.id(directory), new PartitionId("bench", 0), SETTINGS, new QueueCounters()));
     }
 
-    private static void append(PartitionQueue queue, BridgeMessage message, int group) throws InterruptedException {
+    private static void append(PartitionQueue queue, ApplicationMessage message, int group)
+            throws InterruptedException {
         CountDownLatch stored = new CountDownLatch(group);
         AppendListener listener = new AppendListener() {
             @Override
@@ -265,8 +266,8 @@ final class StoreBench {
         stored.await();
     }
 
-    private static BridgeMessage message() {
-        return new BridgeMessage(
+    private static ApplicationMessage message() {
+        return new ApplicationMessage(
                 "bench/topic", new byte[PAYLOAD_BYTES], Qos.AT_LEAST_ONCE, false, 1, MessageProperties.NONE);
     }
 

@@ -7,7 +7,7 @@ import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.manual.ManualPage;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.Arrival;
@@ -223,7 +223,7 @@ class BatchedLinkIT {
 
     @Test
     void storesARepeatedBatchOnceAndKeepsAnInvalidOneAsADeadLetter() {
-        BridgeMessage message = new BridgeMessage(
+        ApplicationMessage message = new ApplicationMessage(
                 "../site-1/x",
                 "0 ".getBytes(StandardCharsets.UTF_8),
                 Qos.AT_LEAST_ONCE,

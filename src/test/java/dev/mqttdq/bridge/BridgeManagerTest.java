@@ -14,7 +14,7 @@ import dev.mqttdq.file.Disk;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.Network;
@@ -497,7 +497,7 @@ class BridgeManagerTest {
                 new QueueCounters()))) {
             for (int i = 0; i < count; i++) {
                 queue.append(
-                        new BridgeMessage(
+                        new ApplicationMessage(
                                 "t", new byte[0], Qos.AT_LEAST_ONCE, false, deliveredAtMillis, MessageProperties.NONE),
                         "0",
                         new Unwatched());
@@ -567,7 +567,7 @@ class BridgeManagerTest {
                 queues.begin(layout.current().get(0), new PartitionId("a", 0), settings, new QueueCounters()))) {
             for (int i = 0; i < count; i++) {
                 queue.append(
-                        new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                        new ApplicationMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                         new Unwatched());
             }
         }

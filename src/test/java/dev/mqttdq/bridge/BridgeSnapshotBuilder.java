@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
@@ -7,7 +8,6 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.MessageCounts;
-import dev.mqttdq.bridge.status.Outlook;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -219,7 +219,7 @@ public final class BridgeSnapshotBuilder {
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false),
-                new Outlook(since, fullAt, drainedAt, freeBytes),
+                new BacklogForecast(since, fullAt, drainedAt, freeBytes),
                 local,
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),

@@ -8,7 +8,7 @@ import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.Arrival;
@@ -210,7 +210,7 @@ class HubIT {
     /** Plain messages, a truncated batch, and one that unpacks to more than a receiver accepts. */
     private void sendRubbish() {
         IntStream.range(0, 100).forEach(index -> link.publish("rubbish", "not a batch".getBytes(UTF_8)));
-        BridgeMessage message = new BridgeMessage(
+        ApplicationMessage message = new ApplicationMessage(
                 "s", "x".repeat(100_000).getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         byte[] bomb = BatchCodec.encode(new BatchCodec.Batch(
                 new BatchHeader(

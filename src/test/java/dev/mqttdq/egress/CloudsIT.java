@@ -4,7 +4,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.value.Profile;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
@@ -103,14 +103,14 @@ class CloudsIT {
                 assertThat(peer.connections()).isOne();
                 assertThat(bridge.counters().publish()).isEqualTo(26 - service.setAside.size());
                 assertThat(bridge.deadLetters().messages())
-                        .extracting(BridgeMessage::topic)
+                        .extracting(ApplicationMessage::topic)
                         .containsExactlyElementsOf(service.setAside);
             }
         }
     }
 
-    private static BridgeMessage message(String topic, int bytes, Qos qos, boolean retain) {
-        return new BridgeMessage(
+    private static ApplicationMessage message(String topic, int bytes, Qos qos, boolean retain) {
+        return new ApplicationMessage(
                 topic, new byte[bytes], qos, retain, InstantSource.system().millis(), MessageProperties.NONE);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -72,16 +72,16 @@ class HangUpsIT {
                 packet -> packet.topic().split("/").length > LEVELS),
         LARGE(message("t/x", new byte[BYTES + 1], Qos.AT_LEAST_ONCE, false), packet -> packet.payload().length > BYTES);
 
-        private final BridgeMessage message;
+        private final ApplicationMessage message;
         private final Predicate<Packet> hit;
 
-        Taboo(BridgeMessage message, Predicate<Packet> hit) {
+        Taboo(ApplicationMessage message, Predicate<Packet> hit) {
             this.message = message;
             this.hit = hit;
         }
 
-        private static BridgeMessage message(String topic, byte[] payload, Qos qos, boolean retain) {
-            return new BridgeMessage(
+        private static ApplicationMessage message(String topic, byte[] payload, Qos qos, boolean retain) {
+            return new ApplicationMessage(
                     topic, payload, qos, retain, InstantSource.system().millis(), MessageProperties.NONE);
         }
     }
@@ -222,7 +222,7 @@ class HangUpsIT {
         }
     }
 
-    private static List<BridgeMessage> ordinary(int from, int to) {
+    private static List<ApplicationMessage> ordinary(int from, int to) {
         return IntStream.range(from, to)
                 .mapToObj(i -> Taboo.message(
                         "t/" + i % TOPICS,

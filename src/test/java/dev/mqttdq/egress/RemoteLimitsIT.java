@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -145,8 +145,8 @@ class RemoteLimitsIT {
         }
     }
 
-    private static BridgeMessage retained(String topic) {
-        return new BridgeMessage(topic, new byte[] {1}, Qos.EXACTLY_ONCE, true, 0, MessageProperties.NONE);
+    private static ApplicationMessage retained(String topic) {
+        return new ApplicationMessage(topic, new byte[] {1}, Qos.EXACTLY_ONCE, true, 0, MessageProperties.NONE);
     }
 
     @Test

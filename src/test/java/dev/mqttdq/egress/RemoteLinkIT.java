@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
@@ -53,9 +53,9 @@ class RemoteLinkIT {
         peer.close();
     }
 
-    static List<BridgeMessage> readings(int count, int topics, Qos qos) {
+    static List<ApplicationMessage> readings(int count, int topics, Qos qos) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new BridgeMessage(
+                .mapToObj(i -> new ApplicationMessage(
                         "t/%058d".formatted(i % topics),
                         "%-20d".formatted(i / topics).getBytes(UTF_8),
                         qos,

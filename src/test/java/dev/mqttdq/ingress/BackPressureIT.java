@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.Mosquitto;
@@ -55,7 +55,7 @@ class BackPressureIT {
             awaitFlood(1);
 
             await().atMost(PATIENCE).until(() -> side.held() == 0);
-            assertThat(queue.messages()).extracting(BridgeMessage::topic).doesNotHaveDuplicates();
+            assertThat(queue.messages()).extracting(ApplicationMessage::topic).doesNotHaveDuplicates();
         }
     }
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.IngressState.Presence;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
@@ -111,7 +111,7 @@ class LeaveIT {
         }
     }
 
-    private static String text(BridgeMessage message) {
+    private static String text(ApplicationMessage message) {
         return new String(message.payload(), StandardCharsets.UTF_8);
     }
 

@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.EmbeddedBroker;
@@ -76,7 +76,7 @@ class LocalSessionIT {
                 publisher.publish("live", 1);
                 queue.awaitSize(11);
             }
-            assertThat(queue.messages()).extracting(BridgeMessage::topic).containsOnly("live");
+            assertThat(queue.messages()).extracting(ApplicationMessage::topic).containsOnly("live");
         }
     }
 
@@ -90,7 +90,7 @@ class LocalSessionIT {
             publisher.publish("b", 1, false, NO_PROPERTIES);
             queue.awaitSize(2);
 
-            assertThat(queue.messages()).extracting(BridgeMessage::retain).containsExactly(true, false);
+            assertThat(queue.messages()).extracting(ApplicationMessage::retain).containsExactly(true, false);
         }
     }
 
@@ -117,7 +117,7 @@ class LocalSessionIT {
             }
         }
         assertThat(queue.messages())
-                .extracting(BridgeMessage::topic)
+                .extracting(ApplicationMessage::topic)
                 .containsExactlyElementsOf(kept ? List.of("while/away", "live") : List.of("live"));
     }
 
@@ -133,7 +133,9 @@ class LocalSessionIT {
                 queue.awaitSize(100);
                 assertThat(side.awaitSubscribed().state().problem()).isNull();
             }
-            assertThat(queue.messages()).extracting(BridgeMessage::qos).contains(Qos.AT_LEAST_ONCE, Qos.EXACTLY_ONCE);
+            assertThat(queue.messages())
+                    .extracting(ApplicationMessage::qos)
+                    .contains(Qos.AT_LEAST_ONCE, Qos.EXACTLY_ONCE);
         }
     }
 
@@ -336,7 +338,7 @@ class LocalSessionIT {
             assertThat(broker.awaitReceived(PUBACK, 2))
                     .extracting(Packet::packetId)
                     .containsExactly(1, 2);
-            assertThat(queue.messages()).extracting(BridgeMessage::topic).containsExactly("t/\ufffd", "t");
+            assertThat(queue.messages()).extracting(ApplicationMessage::topic).containsExactly("t/\ufffd", "t");
             assertThat(queue.texts()).containsExactly("first", "second");
             assertThat(broker.received(CONNECT)).hasSize(1);
         }
@@ -390,7 +392,7 @@ class LocalSessionIT {
             }
             queue.awaitSize(3);
             assertThat(queue.messages())
-                    .extracting(BridgeMessage::qos)
+                    .extracting(ApplicationMessage::qos)
                     .containsExactlyInAnyOrder(Qos.AT_MOST_ONCE, Qos.AT_LEAST_ONCE, Qos.EXACTLY_ONCE);
             assertThat(queue.texts()).containsOnly("0 ");
         }
@@ -408,7 +410,7 @@ class LocalSessionIT {
                 publisher.publish("x/a/b", 1);
                 queue.awaitSize(1);
             }
-            assertThat(queue.messages()).extracting(BridgeMessage::topic).containsExactly("x/a/b");
+            assertThat(queue.messages()).extracting(ApplicationMessage::topic).containsExactly("x/a/b");
         }
     }
 
@@ -419,7 +421,9 @@ class LocalSessionIT {
             try (LocalSide side =
                     LocalSide.at(broker.port()).filter("$SYS/broker/uptime").start(queue)) {
                 side.awaitSubscribed();
-                assertThat(queue.awaitSize(1)).extracting(BridgeMessage::topic).containsOnly("$SYS/broker/uptime");
+                assertThat(queue.awaitSize(1))
+                        .extracting(ApplicationMessage::topic)
+                        .containsOnly("$SYS/broker/uptime");
             }
             MemoryQueue other = new MemoryQueue();
             try (LocalSide side =
@@ -427,7 +431,9 @@ class LocalSessionIT {
                     Publisher publisher = Publisher.to(broker)) {
                 side.awaitSubscribed();
                 publisher.publish("$x/a", 1);
-                assertThat(other.awaitSize(1)).extracting(BridgeMessage::topic).containsExactly("$x/a");
+                assertThat(other.awaitSize(1))
+                        .extracting(ApplicationMessage::topic)
+                        .containsExactly("$x/a");
             }
         }
     }

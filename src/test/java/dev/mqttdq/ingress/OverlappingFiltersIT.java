@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ingress.session.SubscriptionIdentifiers;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.LocalSide;
@@ -67,7 +67,7 @@ class OverlappingFiltersIT {
     private Stream<String> texts(String topic) {
         return queue.messages().stream()
                 .filter(message -> message.topic().equals(topic))
-                .map(BridgeMessage::payload)
+                .map(ApplicationMessage::payload)
                 .map(payload -> new String(payload, UTF_8));
     }
 

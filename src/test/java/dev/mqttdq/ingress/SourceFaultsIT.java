@@ -13,7 +13,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
@@ -204,7 +204,7 @@ class SourceFaultsIT {
                         .start(queue)
                         .awaitSubscribed()) {
             Publisher.publishAll(real, 1, 1, "t");
-            assertThat(queue.awaitSize(1)).extracting(BridgeMessage::topic).containsExactly("t");
+            assertThat(queue.awaitSize(1)).extracting(ApplicationMessage::topic).containsExactly("t");
             assertThat(side.state().problemOrWarning()).isNull();
         }
     }
@@ -308,7 +308,7 @@ class SourceFaultsIT {
                 assertThat(side.awaitSubscribed().state().warnings())
                         .allMatch(warning -> warning.kind().equals("unsubscribe_pending"));
                 assertThat(queue.awaitSize(100).subList(50, 100))
-                        .extracting(BridgeMessage::topic)
+                        .extracting(ApplicationMessage::topic)
                         .containsOnly("during");
                 await().untilAsserted(() ->
                         assertThat(notes.others(List.of(), server)).containsExactly(prefix + "b"));

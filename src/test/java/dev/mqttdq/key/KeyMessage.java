@@ -1,6 +1,6 @@
 package dev.mqttdq.key;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -67,8 +67,8 @@ final class KeyMessage {
     }
 
     @SuppressWarnings("NullAway") // does not see the annotation of an array in a class file
-    private BridgeMessage build() {
-        return new BridgeMessage(
+    private ApplicationMessage build() {
+        return new ApplicationMessage(
                 topic,
                 payload,
                 Qos.AT_LEAST_ONCE,

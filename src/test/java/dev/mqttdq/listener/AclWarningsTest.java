@@ -9,7 +9,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the warnings about random ACL rules with the decisions of {@link Access} for every client and topic. */
+/**
+ * Compares the warnings about random ACL rules with the decisions of {@link AccessControl} for every client and topic.
+ */
 class AclWarningsTest {
 
     private static final int SEEDS = Integer.getInteger("acl.seeds", 150);
@@ -117,7 +119,7 @@ class AclWarningsTest {
     }
 
     private static BiPredicate<ClientName, String> allows(List<Rule> rules, boolean publish) {
-        Access access = new Access(
+        AccessControl access = new AccessControl(
                 new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules), new Secret("peers"));
         return publish ? access::allowsPublishing : access::allows;
     }

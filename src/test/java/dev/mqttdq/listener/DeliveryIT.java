@@ -2,7 +2,7 @@ package dev.mqttdq.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -95,8 +95,8 @@ class DeliveryIT {
 
     @Test
     void replacesTheOptionsOfARepeatedSubscription() {
-        BridgeMessage retained =
-                new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, true, 0, MessageProperties.NONE);
+        ApplicationMessage retained =
+                new ApplicationMessage("t", new byte[0], Qos.AT_LEAST_ONCE, true, 0, MessageProperties.NONE);
         try (WireClient client = WireClient.mqtt5(fixture.port(), "c")) {
             client.subscribe(identifier(7), option(false), "$queue/orders");
             queues.publish("orders", retained);

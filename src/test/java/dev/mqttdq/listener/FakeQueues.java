@@ -3,7 +3,7 @@ package dev.mqttdq.listener;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -70,12 +70,12 @@ public final class FakeQueues implements QueueSubscriptions, AutoCloseable {
         publish(queue, message(topic, payload.getBytes(StandardCharsets.UTF_8), MessageProperties.NONE));
     }
 
-    void publish(String queue, BridgeMessage message) {
+    void publish(String queue, ApplicationMessage message) {
         loop.execute(() -> queue(queue).add(message));
     }
 
-    public static BridgeMessage message(String topic, byte[] payload, MessageProperties properties) {
-        return new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, properties);
+    public static ApplicationMessage message(String topic, byte[] payload, MessageProperties properties) {
+        return new ApplicationMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, properties);
     }
 
     /** Messages that nobody has acknowledged. */
@@ -140,12 +140,12 @@ public final class FakeQueues implements QueueSubscriptions, AutoCloseable {
 
     private static final class Held {
 
-        private final BridgeMessage message;
+        private final ApplicationMessage message;
         private final List<Member> rejectedBy = new ArrayList<>();
         private @Nullable Member holder;
         private int attempts;
 
-        Held(BridgeMessage message) {
+        Held(ApplicationMessage message) {
             this.message = message;
         }
     }
@@ -157,7 +157,7 @@ public final class FakeQueues implements QueueSubscriptions, AutoCloseable {
         private final List<String> consumed = new ArrayList<>();
         private long next;
 
-        void add(BridgeMessage message) {
+        void add(ApplicationMessage message) {
             messages.put(next++, new Held(message));
             offer();
         }

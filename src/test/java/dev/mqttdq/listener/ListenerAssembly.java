@@ -3,14 +3,14 @@ package dev.mqttdq.listener;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.listener.transport.ConnectionLimit;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.store.catalog.Catalog;
@@ -35,12 +35,12 @@ public final class ListenerAssembly {
             Flows flows,
             Catalog catalog,
             Network network,
-            EventLoop loop,
+            SerialLoop loop,
             long publishBytes) {
         Routing routing = forwardingOnlyLocalTopics(new ConfiguredRouting(
                 configuration, queues.registry(), flows.listenerSources(), new OneInstance(), network, loop::nanoTime));
-        Access access = new Access(configuration.get().queues().listener(), new Secret("peers"));
-        QueueListener.Environment environment = new QueueListener.Environment(
+        AccessControl access = new AccessControl(configuration.get().queues().listener(), new Secret("peers"));
+        MqttListener.Environment environment = new MqttListener.Environment(
                 new DefaultSslBundleRegistry(),
                 meters,
                 loop::nanoTime,

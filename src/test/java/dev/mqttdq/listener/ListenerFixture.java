@@ -41,17 +41,17 @@ final class ListenerFixture implements TestBroker {
     final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     final DefaultSslBundleRegistry bundles = new DefaultSslBundleRegistry();
     final FakeRouting routing = new FakeRouting();
-    private final QueueListener listener;
+    private final MqttListener listener;
     private volatile Listener settings;
     private volatile boolean queuesOn = true;
 
     private ListenerFixture(Limits limits, LongSupplier nanoTime, Listener settings) {
         this.settings = settings;
-        listener = new QueueListener(
+        listener = new MqttListener(
                 queues,
                 () -> this.settings,
                 () -> queuesOn,
-                new QueueListener.Environment(
+                new MqttListener.Environment(
                         bundles, meters, nanoTime, routing, () -> 1, limits, ConnectionLimit.Resources.HEAP_ONLY));
     }
 
@@ -109,7 +109,7 @@ final class ListenerFixture implements TestBroker {
         return new Rule(true, null, null, false, List.of(topics));
     }
 
-    QueueListener listener() {
+    MqttListener listener() {
         return listener;
     }
 

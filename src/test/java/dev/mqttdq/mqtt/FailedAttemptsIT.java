@@ -9,7 +9,7 @@ import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
@@ -48,7 +48,7 @@ class FailedAttemptsIT {
     private static final int ATTEMPTS = 200;
 
     private final Footprint before = Footprint.now();
-    private final EventLoop loop = new EventLoop("attempts", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("attempts", System::nanoTime);
     private final Network network = new Network();
     private final Counting counting = new Counting();
 

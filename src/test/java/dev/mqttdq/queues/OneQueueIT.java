@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.cluster.view.PeerAccess;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.PublishProperties;
@@ -537,8 +537,8 @@ class OneQueueIT {
         QueueNode owner = nodes.get(0);
         String queue = nameAt(owner, "skewed");
         owner.queues().createRegular(queue, "skewed/#", "");
-        BridgeMessage message =
-                new BridgeMessage("t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        ApplicationMessage message =
+                new ApplicationMessage("t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         long age = Duration.ofDays(2).toMillis();
 
         HttpResponse<String> response = owner.process()

@@ -6,7 +6,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.key.Publisher;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -51,8 +51,8 @@ class QueueIntakeTest {
         return DispatchFixture.settings(Map.of("lastValue", lastValue, "keyExpression", KeyExpression.parse(key)));
     }
 
-    private static BridgeMessage message(String topic, UserProperty... userProperties) {
-        return new BridgeMessage(
+    private static ApplicationMessage message(String topic, UserProperty... userProperties) {
+        return new ApplicationMessage(
                 topic,
                 new byte[0],
                 Qos.AT_LEAST_ONCE,
@@ -102,7 +102,7 @@ class QueueIntakeTest {
     @Test
     void appliesANewExpressionAndPropertyImmediately() {
         QueueIntake intake = intake(settings(true, "message.from"));
-        BridgeMessage message = message("t", new UserProperty("from", "a"), new UserProperty("client", "b"));
+        ApplicationMessage message = message("t", new UserProperty("from", "a"), new UserProperty("client", "b"));
         intake.append(message, listener);
         intake.reconfigure(settings(true, "message.from"), from("client"));
         intake.append(message, listener);

@@ -13,7 +13,7 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.Flows;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.Network;
@@ -203,7 +203,8 @@ class QueueManagerTest {
             manager.pause("jobs", true);
             long now = System.currentTimeMillis();
             for (String topic : List.of("first", "second", "third")) {
-                queue.put(new BridgeMessage(topic, new byte[1], Qos.AT_LEAST_ONCE, false, now, MessageProperties.NONE))
+                queue.put(new ApplicationMessage(
+                                topic, new byte[1], Qos.AT_LEAST_ONCE, false, now, MessageProperties.NONE))
                         .join();
             }
             await().until(() -> manager.queues().get(0).stats().dropped() == 1);
@@ -272,8 +273,8 @@ class QueueManagerTest {
         configurations.reload().join();
         manager.start();
         await().until(() -> manager.all().values().stream().anyMatch(queue -> queue.deadLetters() != null));
-        BridgeMessage message =
-                new BridgeMessage("a", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+        ApplicationMessage message =
+                new ApplicationMessage("a", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         manager.putDeadLetters(
                 "a",
                 Destination.DEAD_LETTERS,

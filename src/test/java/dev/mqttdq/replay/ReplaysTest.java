@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
@@ -42,7 +42,7 @@ class ReplaysTest {
             ConfigurationSources.valid("queue.keep_delivered = 2h", "").bridge();
     private final AtomicLong now = new AtomicLong(START);
     private final InstantSource clock = () -> Instant.ofEpochMilli(now.get());
-    private final EventLoop loop = new EventLoop("replay", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("replay", System::nanoTime);
     private final Network network = new Network();
 
     /** The number of replayed messages that the bridge drops before it delivers the others. */
@@ -79,7 +79,7 @@ class ReplaysTest {
         }
 
         @Override
-        public void append(BridgeMessage message, String key, AppendListener listener) {
+        public void append(ApplicationMessage message, String key, AppendListener listener) {
             if (toDrop.getAndDecrement() <= 0) {
                 replays.published(new StoredMessage(0, message, key));
             }

@@ -5,7 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.io.IOException;
@@ -146,7 +146,7 @@ class ClockScenariosTest {
         MqttProperties.UserProperties properties =
                 (MqttProperties.UserProperties) delivered.get(0).properties().getProperty(MqttProperties.USER_PROPERTY);
         return properties.value().stream()
-                .filter(pair -> pair.key.equals(BridgeMessage.ARRIVED_AT))
+                .filter(pair -> pair.key.equals(ApplicationMessage.ARRIVED_AT))
                 .map(pair -> Instant.parse(pair.value))
                 .findFirst()
                 .orElseThrow();

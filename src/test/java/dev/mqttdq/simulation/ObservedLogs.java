@@ -1,6 +1,6 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionSettings;
@@ -223,7 +223,8 @@ final class ObservedLogs implements LogStore {
     }
 
     /** For a bridge on whose deliveries nothing depends. */
-    private Object observeAppends(Observed observed, Method method, Object[] arguments, Consumer<BridgeMessage> stored)
+    private Object observeAppends(
+            Observed observed, Method method, Object[] arguments, Consumer<ApplicationMessage> stored)
             throws Throwable {
         if (method.getName().equals("close")) {
             open.remove(observed.log);

@@ -9,7 +9,7 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicHash;
@@ -69,7 +69,7 @@ final class PublishingSite implements AutoCloseable {
         void append(String topic, int number, Qos qos) {
             partitions
                     .get(TopicHash.partition(topic, partitions.size()))
-                    .append(new BridgeMessage(
+                    .append(new ApplicationMessage(
                             topic, Integer.toString(number).getBytes(UTF_8), qos, false, 0, MessageProperties.NONE));
         }
 

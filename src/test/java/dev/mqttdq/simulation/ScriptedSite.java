@@ -10,7 +10,7 @@ import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.ListenerAssembly;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
@@ -145,7 +145,8 @@ final class ScriptedSite implements AutoCloseable {
             queues.lifecycle().start();
             if (configuration.queues().listener().allowAnonymous()) {
                 listenerThread = (SimulatedLoop) process.nextIoThread();
-                EventLoop loop = new EventLoop(listenerThread, "queue", "listener", "io", scheduler::nanoTime, process);
+                SerialLoop loop =
+                        new SerialLoop(listenerThread, "queue", "listener", "io", scheduler::nanoTime, process);
                 listener =
                         new ListenerAssembly(active::current, queues, flows, engine.catalog(), network, loop, 16 << 20);
             }

@@ -1,6 +1,6 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -60,7 +60,7 @@ final class SideBridge {
         }
     }
 
-    void stored(BridgeMessage message) {
+    void stored(ApplicationMessage message) {
         String topic = message.topic();
         appendsByTopic.merge(topic, 1, Integer::sum);
         world.ledger.require(!topic.startsWith(SECRET), "%s was stored although the ACL denies it", topic);

@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.store.partition.StoreExecutor;
@@ -94,8 +95,8 @@ final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
     }
 
     @Override
-    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime) {
-        return new dev.mqttdq.loop.EventLoop(newLoop(), "thread", name, "loop", nanoTime, waiter());
+    public SerialLoop dedicatedLoop(String name, LongSupplier nanoTime) {
+        return new SerialLoop(newLoop(), "thread", name, "loop", nanoTime, waiter());
     }
 
     @Override

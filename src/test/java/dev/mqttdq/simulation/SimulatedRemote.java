@@ -1,8 +1,8 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -54,7 +54,7 @@ public final class SimulatedRemote implements AutoCloseable {
     }
 
     public ClientRuntime runtime() {
-        EventLoop loop = network.ingressLoop("test", scheduler::nanoTime);
+        SerialLoop loop = network.ingressLoop("test", scheduler::nanoTime);
         return new ClientRuntime(loop, network, scheduler.clock());
     }
 
@@ -73,21 +73,21 @@ public final class SimulatedRemote implements AutoCloseable {
     }
 
     /** A message that the broker expects from a bridge. */
-    public BridgeMessage message(String topic, Qos qos, int bytes) {
+    public ApplicationMessage message(String topic, Qos qos, int bytes) {
         return expect(ledger.create("b", topic, qos.value(), bytes, false), qos);
     }
 
     /** A message on which the broker closes the connection. */
-    public BridgeMessage poison(String topic) {
+    public ApplicationMessage poison(String topic) {
         return expect(ledger.create("b", topic, 1, 0, true), Qos.AT_LEAST_ONCE);
     }
 
-    private BridgeMessage expect(Message message, Qos qos) {
+    private ApplicationMessage expect(Message message, Qos qos) {
         ledger.sentBySource(message, false);
         ledger.appending(message);
         message.stored = true;
         messages.add(message);
-        return new BridgeMessage(
+        return new ApplicationMessage(
                 message.topic, message.payload(), qos, false, scheduler.clock().millis(), MessageProperties.NONE);
     }
 

@@ -12,7 +12,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.ListenerAssembly;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
@@ -186,7 +186,7 @@ final class SimulatedService implements ActiveConfiguration {
         bridges.lifecycle().start();
         if (host.isMain() && world.scenario.isDirect()) {
             listenerThread = (SimulatedLoop) platform.nextIoThread();
-            EventLoop loop = new EventLoop(listenerThread, "queue", "listener", "io", nanoTime, platform);
+            SerialLoop loop = new SerialLoop(listenerThread, "queue", "listener", "io", nanoTime, platform);
             listener = new ListenerAssembly(
                     this::current, queues, registry, engine.catalog(), network, loop, world.listenerBytes);
             world.consumers.connect(world.wireConsumers.at(this));

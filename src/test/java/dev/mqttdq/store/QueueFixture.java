@@ -2,7 +2,7 @@ package dev.mqttdq.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.disk.log.DiskLogStore;
@@ -56,12 +56,13 @@ public final class QueueFixture implements AutoCloseable {
                 StoreFutures.await(queues.begin(DiskLogStore.id(directory), ID, settings, counters)), counters);
     }
 
-    public static BridgeMessage message(String payload) {
+    public static ApplicationMessage message(String payload) {
         return message(payload.getBytes(UTF_8));
     }
 
-    public static BridgeMessage message(byte[] payload) {
-        return new BridgeMessage("a/b", payload, Qos.AT_LEAST_ONCE, false, 1_700_000_000_000L, MessageProperties.NONE);
+    public static ApplicationMessage message(byte[] payload) {
+        return new ApplicationMessage(
+                "a/b", payload, Qos.AT_LEAST_ONCE, false, 1_700_000_000_000L, MessageProperties.NONE);
     }
 
     public static String text(StoredMessage stored) {
@@ -77,7 +78,7 @@ public final class QueueFixture implements AutoCloseable {
         stored.forEach(QueueFixture::await);
     }
 
-    public void append(BridgeMessage message) {
+    public void append(ApplicationMessage message) {
         await(appendAsync(message));
     }
 
@@ -86,11 +87,11 @@ public final class QueueFixture implements AutoCloseable {
         await(appendAsync(message(payload), key));
     }
 
-    public CompletableFuture<Void> appendAsync(BridgeMessage message) {
+    public CompletableFuture<Void> appendAsync(ApplicationMessage message) {
         return appendAsync(message, null);
     }
 
-    public CompletableFuture<Void> appendAsync(BridgeMessage message, @Nullable String key) {
+    public CompletableFuture<Void> appendAsync(ApplicationMessage message, @Nullable String key) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         queue.append(message, key, AppendListener.of(stored));
         return stored;

@@ -1,6 +1,6 @@
 package dev.mqttdq.testkit;
 
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
 import java.time.Duration;
@@ -11,12 +11,12 @@ final class Loops implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Network network = new Network();
     private final ClientRuntime runtime;
 
     Loops(String name, InstantSource clock) {
-        loop = new EventLoop(name, System::nanoTime);
+        loop = new SerialLoop(name, System::nanoTime);
         runtime = new ClientRuntime(loop, network, clock);
     }
 

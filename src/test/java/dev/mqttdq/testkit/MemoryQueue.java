@@ -3,7 +3,7 @@ package dev.mqttdq.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
@@ -40,7 +40,7 @@ public final class MemoryQueue implements PartitionQueue {
 
     private final AtomicReference<@Nullable StorageException> nextFailure = new AtomicReference<>();
 
-    private final List<BridgeMessage> messages = new ArrayList<>();
+    private final List<ApplicationMessage> messages = new ArrayList<>();
     private final List<@Nullable String> keys = new ArrayList<>();
     private final TreeSet<Long> due = new TreeSet<>();
     /** Retried messages, which alternate with those that were never dispatched. */
@@ -105,7 +105,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     /** All appended messages, confirmed or not, in order. */
-    public synchronized List<BridgeMessage> messages() {
+    public synchronized List<ApplicationMessage> messages() {
         return List.copyOf(messages);
     }
 
@@ -122,7 +122,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     /** Waits until this many messages were appended. */
-    public List<BridgeMessage> awaitSize(int count) {
+    public List<ApplicationMessage> awaitSize(int count) {
         await(count + " messages").until(() -> messages().size() >= count);
         return messages();
     }
@@ -174,7 +174,7 @@ public final class MemoryQueue implements PartitionQueue {
 
     /** Appends a message to a topic. */
     public void append(String topic, byte[] payload) {
-        append(new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE));
+        append(new ApplicationMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE));
     }
 
     public void failNextAppend(StorageException.Kind kind) {
@@ -182,7 +182,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     /** Appends a message. */
-    public void append(BridgeMessage message) {
+    public void append(ApplicationMessage message) {
         append(message, new AppendListener() {
             @Override
             public void stored() {}
@@ -200,7 +200,7 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
-    public void append(BridgeMessage message, @Nullable String key, AppendListener listener) {
+    public void append(ApplicationMessage message, @Nullable String key, AppendListener listener) {
         StorageException failure = nextFailure.getAndSet(null);
         if (failure != null) {
             listener.failed(failure);

@@ -2,7 +2,7 @@ package dev.mqttdq.testkit;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
@@ -44,7 +44,7 @@ public class OneInstance implements Instances {
     }
 
     @Override
-    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
+    public CompletableFuture<Boolean> putAll(String queue, List<ApplicationMessage> messages) {
         throw new IllegalStateException("there is nobody to ask");
     }
 

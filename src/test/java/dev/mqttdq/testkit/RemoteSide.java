@@ -12,7 +12,7 @@ import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.egress.send.RemotePublisher;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicHash;
@@ -159,23 +159,23 @@ public final class RemoteSide implements AutoCloseable {
 
     /** Stores a message that arrives now; on disk on return. */
     public void append(String topic, byte[] payload, Qos qos, MessageProperties properties) {
-        append(new BridgeMessage(topic, payload, qos, false, clock.millis(), properties));
+        append(new ApplicationMessage(topic, payload, qos, false, clock.millis(), properties));
     }
 
     /** Stores a message; on disk on return. */
-    public void append(BridgeMessage message) {
+    public void append(ApplicationMessage message) {
         appendAll(List.of(message));
     }
 
     /** Stores messages in this order; on disk on return. */
-    public void appendAll(List<BridgeMessage> messages) {
+    public void appendAll(List<ApplicationMessage> messages) {
         CompletableFuture<?>[] stored = messages.stream().map(this::begin).toArray(CompletableFuture[]::new);
         CompletableFuture.allOf(stored)
                 .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .join();
     }
 
-    private CompletableFuture<Void> begin(BridgeMessage message) {
+    private CompletableFuture<Void> begin(ApplicationMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         partitions
                 .get(TopicHash.partition(message.topic(), partitions.size()))

@@ -6,7 +6,7 @@ import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import io.netty.buffer.ByteBufUtil;
@@ -85,8 +85,8 @@ public final class ScriptedSites implements AutoCloseable {
     /** Publishes a batch that asks for a receipt. Each payload is its position, a space and the padding. */
     public void publish(
             String site, long number, String stream, @Nullable Long after, PositionRange positions, int padding) {
-        List<BridgeMessage> messages = LongStream.rangeClosed(positions.first(), positions.last())
-                .mapToObj(position -> new BridgeMessage(
+        List<ApplicationMessage> messages = LongStream.rangeClosed(positions.first(), positions.last())
+                .mapToObj(position -> new ApplicationMessage(
                         stream,
                         (position + " " + "x".repeat(padding)).getBytes(UTF_8),
                         Qos.AT_LEAST_ONCE,

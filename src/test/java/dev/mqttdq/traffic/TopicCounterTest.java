@@ -2,7 +2,7 @@ package dev.mqttdq.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.response.TopicCounts;
@@ -23,8 +23,9 @@ class TopicCounterTest {
 
     private final TopicCounter counter = new TopicCounter(Instant.EPOCH);
 
-    static BridgeMessage message(String topic, int payloadBytes) {
-        return new BridgeMessage(topic, new byte[payloadBytes], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+    static ApplicationMessage message(String topic, int payloadBytes) {
+        return new ApplicationMessage(
+                topic, new byte[payloadBytes], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
     }
 
     @Test

@@ -11,7 +11,7 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.mqtt.transport.NativeCrypto;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
@@ -131,7 +131,7 @@ public class ActuatorConfiguration {
 
     /** Whether consumers can connect. */
     @Bean
-    public static HealthIndicator queueListenerHealthIndicator(QueueListener listener) {
+    public static HealthIndicator queueListenerHealthIndicator(MqttListener listener) {
         return () -> {
             Health.Builder health = Health.up();
             listener.port().ifPresent(port -> health.withDetail("port", port));
@@ -161,7 +161,7 @@ public class ActuatorConfiguration {
      * rebuilds and later failures do not affect readiness.
      */
     @Bean
-    public static HealthIndicator startedHealthIndicator(LocalNode node, MessageQueues queues, QueueListener listener) {
+    public static HealthIndicator startedHealthIndicator(LocalNode node, MessageQueues queues, MqttListener listener) {
         AtomicBoolean started = new AtomicBoolean();
         return () -> {
             if (!started.get()) {

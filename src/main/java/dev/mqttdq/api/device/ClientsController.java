@@ -4,7 +4,7 @@ import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
 import dev.mqttdq.cluster.view.PeerException;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.response.FailedNode;
@@ -42,11 +42,11 @@ class ClientsController {
     private static final String PATH = PluginApi.ROOT + "/clients";
     private static final int MAX_LISTED = 100;
 
-    private final QueueListener listener;
+    private final MqttListener listener;
     private final Instances instances;
     private final ConfigurationStates configurations;
 
-    ClientsController(QueueListener listener, Instances instances, ConfigurationStates configurations) {
+    ClientsController(MqttListener listener, Instances instances, ConfigurationStates configurations) {
         this.listener = listener;
         this.instances = instances;
         this.configurations = configurations;

@@ -3,7 +3,7 @@ package dev.mqttdq.api.device;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
 import dev.mqttdq.api.security.AuditLog;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -68,7 +68,7 @@ class SendController {
         if (!filter.delivers(topic)) {
             throw invalid("topic: must match the queue's topic_filter, " + filter.value());
         }
-        Place id = queue.send(new BridgeMessage(
+        Place id = queue.send(new ApplicationMessage(
                 topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties())));
         request.setAttribute(AuditLog.WHAT, topic);
         log.info("Queue {}: message on topic {} sent by an operator", name, Printable.of(topic));

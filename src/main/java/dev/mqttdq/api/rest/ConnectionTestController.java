@@ -13,7 +13,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -60,7 +60,7 @@ class ConnectionTestController {
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
     private final BridgeOperations bridges;
-    private final QueueListener listener;
+    private final MqttListener listener;
     private final Network network;
     private final LongSupplier nanoTime;
     private final Semaphore running = new Semaphore(AT_ONCE);
@@ -69,7 +69,7 @@ class ConnectionTestController {
             ConfigurationStates configurations,
             ConfigurationWriter writer,
             BridgeOperations bridges,
-            QueueListener listener,
+            MqttListener listener,
             Network network,
             LongSupplier nanoTime) {
         this.configurations = configurations;

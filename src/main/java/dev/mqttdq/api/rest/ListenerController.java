@@ -2,7 +2,7 @@ package dev.mqttdq.api.rest;
 
 import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.response.ListenerView;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,9 +30,9 @@ class ListenerController {
     private static final int BCRYPT_MAX_BYTES = 72;
     private static final int MAX_BODY_BYTES = 4096;
 
-    private final QueueListener listener;
+    private final MqttListener listener;
 
-    ListenerController(QueueListener listener) {
+    ListenerController(MqttListener listener) {
         this.listener = listener;
     }
 

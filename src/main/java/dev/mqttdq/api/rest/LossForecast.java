@@ -12,7 +12,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.settings.StorageSettings.WhenFull;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.store.DropEstimate;
@@ -102,7 +102,7 @@ final class LossForecast implements ConfigurationListener {
         backlog.addIf(
                 next.keep() == Keep.LATEST && present.keep() != Keep.LATEST,
                 "queue.keep",
-                stored -> stored.abovePerKey(1, BridgeMessage::topic));
+                stored -> stored.abovePerKey(1, ApplicationMessage::topic));
         LowerLimits letters = new LowerLimits();
         letters.addIf(
                 next.deadLetterBytes() < present.deadLetterBytes(),

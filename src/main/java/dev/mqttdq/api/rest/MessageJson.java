@@ -3,7 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.response.MessageView;
@@ -28,13 +28,13 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
     }
 
     public MessageView stored(Found found, boolean dead) {
-        BridgeMessage message = found.stored().message();
+        ApplicationMessage message = found.stored().message();
         DeadLetter letter = dead ? DeadLetters.letter(found.stored()) : null;
         return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 
     MessageView kept(DeliveredMessages.DeliveredMessage entry) {
-        BridgeMessage message = entry.message();
+        ApplicationMessage message = entry.message();
         return view(
                 "0-" + entry.offset(),
                 message,
@@ -44,13 +44,13 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
     }
 
     /** @param size of the original payload, of which a tail keeps only the start */
-    MessageView tailed(BridgeMessage message, int size) {
+    MessageView tailed(ApplicationMessage message, int size) {
         return view(null, message, size, null, null);
     }
 
     private MessageView view(
             @Nullable String id,
-            BridgeMessage message,
+            ApplicationMessage message,
             int size,
             @Nullable DeadLetter letter,
             @Nullable Instant deliveredAt) {

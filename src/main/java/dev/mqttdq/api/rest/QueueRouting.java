@@ -5,7 +5,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.listener.QueueListener;
+import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances;
@@ -54,11 +54,11 @@ public class QueueRouting extends OwnerRouting {
 
     private final Instances instances;
     private final MessageQueues queues;
-    private final QueueListener listener;
+    private final MqttListener listener;
     private final LocalNode node;
     private final Relays relays;
 
-    QueueRouting(Instances instances, MessageQueues queues, QueueListener listener, LocalNode node, Relays relays) {
+    QueueRouting(Instances instances, MessageQueues queues, MqttListener listener, LocalNode node, Relays relays) {
         super("queue");
         this.instances = instances;
         this.queues = queues;

@@ -3,7 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.store.DropReason;
@@ -37,7 +37,7 @@ class QueueTransferController {
 
     @PostMapping(QueueNode.BACKLOG)
     ResponseEntity<Void> backlog(
-            @RequestParam String name, @RequestParam long now, @RequestBody List<BridgeMessage> messages) {
+            @RequestParam String name, @RequestParam long now, @RequestBody List<ApplicationMessage> messages) {
         long shift = clock.millis() - now;
         queues.putAll(
                 name, messages.stream().map(message -> shifted(message, shift)).toList());
@@ -64,7 +64,7 @@ class QueueTransferController {
 
     /** Older releases send wall-clock times. */
     @PostMapping(QueueNode.PUT)
-    ResponseEntity<Void> singleDeadLetter(@RequestParam String name, @RequestBody BridgeMessage message) {
+    ResponseEntity<Void> singleDeadLetter(@RequestParam String name, @RequestBody ApplicationMessage message) {
         DeadLetter letter = new DeadLetter(
                 message.withArrival(clock.toStamp(Instant.ofEpochMilli(message.arrivedAtMillis()))),
                 DropReason.MAX_DELIVERIES,
@@ -77,7 +77,7 @@ class QueueTransferController {
         return ResponseEntity.noContent().build();
     }
 
-    private static BridgeMessage shifted(BridgeMessage message, long millis) {
+    private static ApplicationMessage shifted(ApplicationMessage message, long millis) {
         return message.withArrival(message.arrivedAtMillis() + millis);
     }
 }

@@ -11,7 +11,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.ConnectorSnapshot;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Labelled;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
@@ -161,7 +161,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
     private final class Sender {
 
         private final Configuration configuration;
-        private final EventLoop loop = new EventLoop("status-message", nanoTime);
+        private final SerialLoop loop = new SerialLoop("status-message", nanoTime);
         private final List<StatusRecipient> recipients;
         private List<String> lastStates = List.of();
         private @Nullable String lastProblem;

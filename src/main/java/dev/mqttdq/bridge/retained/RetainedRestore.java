@@ -8,7 +8,7 @@ import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.RetainedReplay;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
@@ -213,7 +213,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     }
 
     @Override
-    public boolean admit(BridgeMessage message, boolean copy) {
+    public boolean admit(ApplicationMessage message, boolean copy) {
         if (!isActive()) {
             return true;
         }
@@ -233,7 +233,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         return true;
     }
 
-    private boolean isCurrentAtRemote(BridgeMessage copy) {
+    private boolean isCurrentAtRemote(ApplicationMessage copy) {
         return atRemote.matches(settings.remoteTopic(copy.topic()), copy.payload());
     }
 
@@ -241,7 +241,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     public Predicate<StoredMessage> outdatedCopies() {
         RecentValues notRetained = new RecentValues(TOPICS_PER_PARTITION);
         return stored -> {
-            BridgeMessage message = stored.message();
+            ApplicationMessage message = stored.message();
             if (Append.isReplayed(stored.key())) {
                 return false;
             }

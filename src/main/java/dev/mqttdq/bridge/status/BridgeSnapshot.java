@@ -90,7 +90,7 @@ public record BridgeSnapshot(
         List<BufferSnapshot> buffers,
         List<ConnectorSnapshot> connectors,
         @JsonUnwrapped LossReport losses,
-        @JsonUnwrapped Outlook outlook,
+        @JsonUnwrapped BacklogForecast outlook,
         Local local,
         @Nullable String problem,
         boolean stalled,
@@ -222,7 +222,7 @@ public record BridgeSnapshot(
                 .orElse(this);
     }
 
-    BridgeSnapshot with(Outlook next) {
+    BridgeSnapshot with(BacklogForecast next) {
         return Records.copy(BridgeSnapshot.class, this, Map.of("outlook", next));
     }
 
@@ -238,7 +238,7 @@ public record BridgeSnapshot(
                 List.of(),
                 List.of(),
                 LossReport.NONE,
-                Outlook.UNKNOWN,
+                BacklogForecast.UNKNOWN,
                 Local.SUBSCRIBED,
                 null,
                 false,

@@ -42,7 +42,7 @@ public final class Trend {
      *
      * @param freeBytes of the volume; 0 if unknown
      */
-    public synchronized BridgeSnapshot look(BridgeSnapshot bridge, long freeBytes, Instant now) {
+    public synchronized BridgeSnapshot sample(BridgeSnapshot bridge, long freeBytes, Instant now) {
         Finding current = StatusRules.finding(bridge);
         if (current != finding) {
             finding = current;
@@ -69,13 +69,13 @@ public final class Trend {
         Sample first = samples.getFirst();
         double seconds = Duration.between(first.at(), now).toMillis() / 1000.0;
         if (seconds < MIN_SPAN.toSeconds() || bridge.oldestAgeMs() < MIN_BACKLOG_AGE.toMillis()) {
-            return bridge.with(new Outlook(since, null, null, freeBytes));
+            return bridge.with(new BacklogForecast(since, null, null, freeBytes));
         }
         double limit = (1 - last.filled()) / Math.max(0, last.filled() - first.filled());
         double volume = (double) freeBytes / Math.max(0, first.freeBytes() - freeBytes);
         double drained = (double) last.backlog() / Math.max(0, first.backlog() - last.backlog());
         boolean grows = last.backlog() > first.backlog();
-        return bridge.with(new Outlook(
+        return bridge.with(new BacklogForecast(
                 since,
                 grows ? after(Math.min(limit, freeBytes == 0 ? limit : volume) * seconds, now) : null,
                 after(drained * seconds, now),

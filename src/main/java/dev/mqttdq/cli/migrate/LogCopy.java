@@ -1,6 +1,6 @@
 package dev.mqttdq.cli.migrate;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionQueue;
@@ -76,7 +76,7 @@ final class LogCopy {
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         List<Append> appends = new ArrayList<>();
         for (StoredMessage stored : batch) {
-            BridgeMessage message = clock.inWallTime(stored.message());
+            ApplicationMessage message = clock.inWallTime(stored.message());
             CompletableFuture<Void> written = new CompletableFuture<>();
             Append append = new Append(message, keys.apply(stored.key()), AppendListener.of(written));
             // The partition would refuse only this one, and leave a gap.

@@ -9,7 +9,7 @@ import dev.mqttdq.config.reload.KubernetesEvents;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.lifecycle.LifecycleManager;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.startup.DataPath;
 import java.time.Duration;
 import java.util.List;
@@ -50,11 +50,11 @@ abstract class Replica implements DataPath, AutoCloseable {
     }
 
     final Context context;
-    private final EventLoop loop;
+    private final SerialLoop loop;
 
     Replica(Context context) {
         this.context = context;
-        loop = new EventLoop("replica", context.nanoTime());
+        loop = new SerialLoop("replica", context.nanoTime());
     }
 
     /** One round. May block for the cluster timeout. */

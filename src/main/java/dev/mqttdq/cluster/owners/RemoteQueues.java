@@ -8,9 +8,9 @@ import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -53,7 +53,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     final LocalNode self;
     final Supplier<ClusterSettings> settings;
-    final EventLoop loop;
+    final SerialLoop loop;
 
     private final PeerClient client;
     private final CoalescedTask polling;
@@ -65,7 +65,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
         this.self = self;
         this.settings = settings;
         this.client = client;
-        loop = new EventLoop("cluster-queues", nanoTime);
+        loop = new SerialLoop("cluster-queues", nanoTime);
         polling = new CoalescedTask(loop, this::poll);
     }
 
@@ -183,8 +183,8 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages) {
-        List<BridgeMessage> corrected = messages.stream()
+    public CompletableFuture<Boolean> putAll(String queue, List<ApplicationMessage> messages) {
+        List<ApplicationMessage> corrected = messages.stream()
                 .map(message -> message.correctedBy(messageClock))
                 .toList();
         return post(queue, QueueNode.BACKLOG, corrected).handle((response, failure) -> failure == null);

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class AccessGrants {
 
-    private final Findings findings;
+    private final ValidationReport findings;
     private final Map<String, String> variables;
 
     /** The keys of the allow rules that have been read. */
     private final Set<String> allowRuleKeys = new HashSet<>();
 
     /** @param variables the variable references that have been read, by key */
-    AccessGrants(Findings findings, Map<String, String> variables) {
+    AccessGrants(ValidationReport findings, Map<String, String> variables) {
         this.findings = findings;
         this.variables = variables;
     }

@@ -21,7 +21,7 @@ public final class BrokerReferences {
     public static final BrokerSettings LISTENER =
             standIn(BrokerSettings.LISTENER).withServer(BrokerSettings.LISTENER_ADDRESS);
 
-    private final Findings findings;
+    private final ValidationReport findings;
     private final Map<String, String> variables;
 
     /** The brokers that bridges may refer to, once they are read. */
@@ -30,7 +30,7 @@ public final class BrokerReferences {
     private @Nullable Object shadowing;
 
     /** @param variables the variable references that have been read, by key */
-    BrokerReferences(Findings findings, Map<String, String> variables) {
+    BrokerReferences(ValidationReport findings, Map<String, String> variables) {
         this.findings = findings;
         this.variables = variables;
     }
@@ -81,12 +81,14 @@ public final class BrokerReferences {
                     .map(known -> "; the nearest known name is '" + known + "'")
                     .orElse("");
             findings.refuse(
-                    bridge, field + " '" + Findings.shown(shown.toString()) + "' not found in remotes config" + hint);
+                    bridge,
+                    field + " '" + ValidationReport.shown(shown.toString()) + "' not found in remotes config" + hint);
         }
         return broker == null ? standIn(name) : broker;
     }
 
     private static BrokerSettings standIn(Object name) {
-        return new SettingsReader(new Findings()).read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name));
+        return new SettingsReader(new ValidationReport())
+                .read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name));
     }
 }

@@ -92,7 +92,7 @@ final class DerivedDefaults {
                     forDevices("ackTimeout", queue -> "60s"),
                     forDevices("maxDeliveries", queue -> "10")));
 
-    private final Findings findings;
+    private final ValidationReport findings;
     private final Function<String, @Nullable String> environment;
     private final Supplier<String> siteId;
 
@@ -106,12 +106,12 @@ final class DerivedDefaults {
     private Defaults version = Defaults.V1;
 
     /** Whether the local broker reports the publisher of a message, which is then the default key expression. */
-    private boolean publisherIsTold;
+    private boolean brokerReportsPublisher;
 
     private boolean sharesSessions;
 
     DerivedDefaults(
-            Findings findings,
+            ValidationReport findings,
             Function<String, @Nullable String> environment,
             Supplier<String> siteId,
             boolean sharesSessions) {
@@ -179,13 +179,14 @@ final class DerivedDefaults {
 
     /** Continues from a configuration that has been read, for a queue that is created in addition. */
     void inherit(MessageQueuesSettings configured) {
-        publisherIsTold = configured.fromProperty() != null;
+        brokerReportsPublisher = configured.fromProperty() != null;
         version = configured.defaults();
     }
 
     /** Call it before a section is read, for the defaults that depend on later settings. */
     void lookAhead(Map<String, Object> written) {
-        publisherIsTold |= !written.getOrDefault("queues.from_property", "").equals("");
+        brokerReportsPublisher |=
+                !written.getOrDefault("queues.from_property", "").equals("");
         sharesSessions |= isClustered(written);
     }
 
@@ -243,7 +244,7 @@ final class DerivedDefaults {
 
     /** The value, as it would be written, of a setting that is unset or refused in the item with this name. */
     String fallback(Setting setting, String item) {
-        if (publisherIsTold && setting.component().getName().equals("keyExpression")) {
+        if (brokerReportsPublisher && setting.component().getName().equals("keyExpression")) {
             return "message.from";
         }
         return setting.byDefault().replace("<name>", item);

@@ -165,13 +165,13 @@ final class KeyAdvice {
         }
         if (group.isEmpty()) {
             return NearestName.isTypo(block, BrokerSettings.LISTENER)
-                    ? Optional.of(Findings.unknown(block, List.of(BrokerSettings.LISTENER)))
+                    ? Optional.of(ValidationReport.unknown(block, List.of(BrokerSettings.LISTENER)))
                     : ForeignKeys.section(block)
                             .filter(any -> isBlock)
                             .map(section -> "unknown key; that section is called '" + section + "'");
         }
         if (isBlock && NearestName.isTypo(block, "declare")) {
-            return Optional.of(Findings.unknown(block, List.of("declare")));
+            return Optional.of(ValidationReport.unknown(block, List.of("declare")));
         }
         String ofQueue = Settings.QUEUE.key(sought.substring(sought.indexOf('.') + 1));
         return isBlock && Settings.QUEUE.byKey().containsKey(ofQueue) && !Settings.QUEUE.isGroup(block)
@@ -245,21 +245,22 @@ final class KeyAdvice {
     private Optional<String> typo() {
         return NearestName.of(sought, keysOfGroup().filter(this::hasItsWords).toList())
                 .filter(key -> NearestName.isTypo(sought, key))
-                .map(key -> Findings.unknown(sought, List.of(key))
+                .map(key -> ValidationReport.unknown(sought, List.of(key))
                         + requirement(candidate(group + key).orElseThrow()));
     }
 
     private String similar() {
         if (isWhole() && group.isEmpty()) {
             // For a mistyped section, suggest a section and not one of its settings.
-            return Findings.unknown(
+            return ValidationReport.unknown(
                     Settings.section(sought),
                     keysOfGroup().map(Settings::section).toList());
         }
         List<String> keys = keysOfGroup()
                 .filter(key -> !key.matches(".*auto_create\\.\\w+\\..*"))
                 .toList();
-        return Findings.unknown(sought, keys.stream().filter(this::hasItsWords).toList(), keys);
+        return ValidationReport.unknown(
+                sought, keys.stream().filter(this::hasItsWords).toList(), keys);
     }
 
     private Stream<String> keysOfGroup() {

@@ -22,7 +22,7 @@ final class OverriddenSettings {
             Map<String, Object> values,
             Object record,
             String path,
-            Findings findings) {
+            ValidationReport findings) {
         settings.byKey().forEach((key, setting) -> {
             String cause = CAUSES.get(key.substring(key.lastIndexOf('.') + 1));
             Object raw = written.get(key);

@@ -98,7 +98,7 @@ public record Setting(
         List<RecordComponent> longer =
                 Stream.concat(group.way.stream(), way.stream()).toList();
         String longerKey = SettingsTree.dotted(group.key, key);
-        boolean isSaid = required && !group.byDefault.isEmpty();
+        boolean inheritsDefault = required && !group.byDefault.isEmpty();
         return new Setting(
                 longer,
                 longerKey,
@@ -106,8 +106,8 @@ public record Setting(
                 type,
                 below,
                 names,
-                isSaid ? group.byDefault : byDefault,
-                required && !isSaid,
+                inheritsDefault ? group.byDefault : byDefault,
+                required && !inheritsDefault,
                 nullable,
                 onReload,
                 quiet);

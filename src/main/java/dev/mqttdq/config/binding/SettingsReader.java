@@ -33,7 +33,7 @@ import org.slf4j.event.Level;
  */
 public final class SettingsReader {
 
-    private final Findings findings;
+    private final ValidationReport findings;
     private final Function<String, @Nullable String> environment;
     private final Function<String, @Nullable String> environmentOfGrants;
     private final Path dataDir;
@@ -50,7 +50,7 @@ public final class SettingsReader {
      * @param sharesSessions true if instances share their subscriptions, whatever the cluster and engine settings say
      */
     public SettingsReader(
-            Findings findings,
+            ValidationReport findings,
             Function<String, @Nullable String> environment,
             Function<String, @Nullable String> environmentOfGrants,
             Path dataDir,
@@ -67,7 +67,7 @@ public final class SettingsReader {
     }
 
     /** Creates a reader without variable substitution, for settings that do not come from the configuration. */
-    public SettingsReader(Findings findings) {
+    public SettingsReader(ValidationReport findings) {
         this(
                 findings,
                 name -> "${" + name + "}",
@@ -80,7 +80,7 @@ public final class SettingsReader {
     /**
      * Creates a reader without variable substitution, for queues that are created in addition to the configured ones.
      */
-    public SettingsReader(Findings findings, MessageQueuesSettings configured) {
+    public SettingsReader(ValidationReport findings, MessageQueuesSettings configured) {
         this(findings);
         defaults.inherit(configured);
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SettingsTree {
 
-    private final Findings findings;
+    private final ValidationReport findings;
     private final Map<?, ?> root;
 
     /** The keys that lead to the current value, as they are written. */
@@ -35,12 +35,12 @@ public final class SettingsTree {
     /** The position that first set each setting. */
     private final Map<String, List<String>> firstPositions = new HashMap<>();
 
-    private SettingsTree(Map<?, ?> root, Findings findings) {
+    private SettingsTree(Map<?, ?> root, ValidationReport findings) {
         this.root = root;
         this.findings = findings;
     }
 
-    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, Findings findings) {
+    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, ValidationReport findings) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (tree instanceof ParsedFile file) {
             file.warnings().forEach(findings::warn);
@@ -188,7 +188,7 @@ public final class SettingsTree {
         if (isRepeated) {
             String places = Stream.of(first, here)
                     .sorted(Comparator.comparingInt(this::lineOf))
-                    .map(path -> "as '" + Findings.shown(String.join(".", path)) + "'"
+                    .map(path -> "as '" + ValidationReport.shown(String.join(".", path)) + "'"
                             + (lineOf(path) > 0 ? " on line " + lineOf(path) : ""))
                     .collect(Collectors.joining(" and "));
             findings.refuse(key, "is set more than once, " + places + "; keep one of them");

@@ -39,7 +39,7 @@ public record SiteValues(String node, Supplier<String> siteId) {
      *
      * @param clustered whether other instances must arrive at the same value
      */
-    Object replaceIn(Setting setting, String key, Object written, boolean clustered, Findings findings) {
+    Object replaceIn(Setting setting, String key, Object written, boolean clustered, ValidationReport findings) {
         String text = written.toString();
         if (!appliesTo(setting) || !SitePlaceholders.occurIn(text)) {
             return written;
@@ -68,7 +68,7 @@ public record SiteValues(String node, Supplier<String> siteId) {
         boolean splitsList =
                 Objects.requireNonNull(setting.type()).kind() == SettingType.Kind.LIST && node.contains(",");
         return splitsList || (isTopic(setting) && !SitePlaceholders.fitsTopic(node))
-                ? "${node} while the node name '" + Findings.shown(node)
+                ? "${node} while the node name '" + ValidationReport.shown(node)
                         + "' has a wildcard, a placeholder or a list separator; change mqtt-dq.node-name"
                 : null;
     }

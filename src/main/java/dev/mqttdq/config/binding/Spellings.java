@@ -30,7 +30,7 @@ public final class Spellings {
     }
 
     /** Replaces a URL at {@code prefix + "server"} with the address and the settings that its scheme implies. */
-    static void expandUrl(Map<String, Object> tree, String prefix, String path, Findings findings) {
+    static void expandUrl(Map<String, Object> tree, String prefix, String path, ValidationReport findings) {
         Matcher url = URL.matcher(String.valueOf(tree.get(prefix + "server")));
         if (!url.matches()) {
             return;

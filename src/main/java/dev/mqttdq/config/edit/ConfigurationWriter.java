@@ -7,10 +7,10 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.reload.AccessChanges;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
@@ -294,7 +294,7 @@ public final class ConfigurationWriter {
             return patched(tree);
         }
         service.versions().rejectIfTruncated(tree);
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings);
         if (mode == Mode.REPLACE) {
             // Reports unknown keys together with all other problems. A section to merge need not be valid alone.
@@ -358,7 +358,7 @@ public final class ConfigurationWriter {
     }
 
     private static Map<String, Object> settingsOf(Map<String, Object> tree) {
-        return SettingsTree.of(Settings.OF_FILE, tree, new Findings());
+        return SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport());
     }
 
     private String fileText() {

@@ -2,10 +2,10 @@ package dev.mqttdq.config.edit;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.Spellings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.reload.TreeChanges;
 import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
@@ -38,11 +38,11 @@ final class PresentValues {
     private final Map<String, Object> file;
     private final boolean hasListenerSection;
     private final Configuration inForce;
-    private final Findings findings = new Findings();
+    private final ValidationReport findings = new ValidationReport();
 
     /** @param written the parsed file from which the active configuration was loaded */
     PresentValues(Map<String, Object> written, Configuration inForce) {
-        file = SettingsTree.of(Settings.OF_FILE, written, new Findings());
+        file = SettingsTree.of(Settings.OF_FILE, written, new ValidationReport());
         hasListenerSection = written.keySet().stream().map(Settings::section).anyMatch(BrokerSettings.LISTENER::equals);
         this.inForce = inForce;
     }
@@ -113,7 +113,7 @@ final class PresentValues {
     Map<String, Object> withoutUntouched(Map<String, Object> given, Map<String, Object> wanted) {
         Map<String, Object> response = EffectiveConfiguration.of(inForce);
         response.put("local", EffectiveConfiguration.broker(inForce, inForce.local()));
-        Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response, new Findings());
+        Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response, new ValidationReport());
         // Setting one of these has an effect even if its value stays.
         shown.keySet().removeAll(inForce.implied());
         return TreeChanges.withoutUntouched(file, shown, given, wanted);

@@ -3,10 +3,10 @@ package dev.mqttdq.config.edit;
 import static dev.mqttdq.config.binding.SettingsTree.map;
 import static dev.mqttdq.config.settings.BrokerSettings.LISTENER;
 
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +26,7 @@ public final class WrittenKeys {
 
     private WrittenKeys(Settings<?> settings, Map<String, Object> written, Map<String, Object> wanted) {
         this.settings = settings;
-        present = SettingsTree.of(settings, written, new Findings());
+        present = SettingsTree.of(settings, written, new ValidationReport());
         remaining = new LinkedHashMap<>(wanted);
     }
 

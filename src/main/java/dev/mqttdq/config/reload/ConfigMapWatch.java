@@ -4,7 +4,7 @@ import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.startup.Phases;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -60,7 +60,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final ConfigurationService configurations;
     private final KubernetesEvents events;
     private final Supplier<List<String>> unappliedSettings;
-    private final EventLoop loop = new EventLoop("configmap-watch", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
 
     private volatile boolean running;

@@ -1,11 +1,11 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.SiteValues;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.site.HostName;
 import dev.mqttdq.config.site.SiteIdentity;
@@ -209,7 +209,7 @@ public final class ConfigurationLoader {
     }
 
     private Configuration load(Map<String, Object> tree, MutablePropertySources sources) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
         configMaps.check(sources);
         ServiceProperties.validate(sources, findings);

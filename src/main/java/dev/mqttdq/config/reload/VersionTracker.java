@@ -4,9 +4,9 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.reload.ConfigurationSource.Version;
 import java.time.Instant;
 import java.util.List;
@@ -131,7 +131,7 @@ public final class VersionTracker {
      */
     public void rejectIfTruncated(Map<String, Object> next) {
         if (next.isEmpty()
-                && !SettingsTree.of(Settings.OF_FILE, activeFile, new Findings())
+                && !SettingsTree.of(Settings.OF_FILE, activeFile, new ValidationReport())
                         .isEmpty()) {
             throw new InvalidConfigurationException(List.of(new Problem(
                     "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
@@ -161,8 +161,8 @@ public final class VersionTracker {
     private List<String> waitingEdits() {
         try {
             return TreeChanges.edits(
-                    SettingsTree.of(Settings.OF_FILE, activeFile, new Findings()),
-                    SettingsTree.of(Settings.OF_FILE, source.newest().tree(), new Findings()));
+                    SettingsTree.of(Settings.OF_FILE, activeFile, new ValidationReport()),
+                    SettingsTree.of(Settings.OF_FILE, source.newest().tree(), new ValidationReport()));
         } catch (InvalidConfigurationException e) {
             // The file cannot be parsed, which the rejection reports.
             return List.of();

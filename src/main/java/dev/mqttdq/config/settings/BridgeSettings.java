@@ -6,7 +6,7 @@ import dev.mqttdq.config.value.Outbound;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicPrefix;
@@ -220,7 +220,7 @@ public record BridgeSettings(
     }
 
     /** Whether the settings and the remote's profile give the message the retain flag. */
-    public boolean retainsAtRemote(BridgeMessage message) {
+    public boolean retainsAtRemote(ApplicationMessage message) {
         Profile profile = remote.profile();
         return remoteRetain.apply(message.retain())
                 && (profile == null

@@ -1,7 +1,7 @@
 package dev.mqttdq.config.site;
 
 import dev.mqttdq.config.RegularFile;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.file.AtomicFile;
 import dev.mqttdq.file.Disk;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class SiteId {
     }
 
     /** A disk failure is a warning, and the ID then lasts until the process exits. */
-    synchronized String get(Findings findings) {
+    synchronized String get(ValidationReport findings) {
         if (id != null) {
             return id;
         }

@@ -2,7 +2,7 @@ package dev.mqttdq.config.site;
 
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.NameChange.Answer;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.file.JsonStateFile;
 import dev.mqttdq.message.Printable;
 import java.io.IOException;
@@ -146,7 +146,7 @@ public final class SiteIdentity {
     }
 
     /** The service creates it at the first call. */
-    public synchronized String siteId(Findings findings) {
+    public synchronized String siteId(ValidationReport findings) {
         String stored = id.get(findings);
         return state.idOwner() == null || name().equals(state.idOwner()) ? stored : derivedFrom(stored);
     }
@@ -168,7 +168,7 @@ public final class SiteIdentity {
     public synchronized void answer(Answer answer) throws IOException {
         NameChange change = Objects.requireNonNull(state.change());
         if (answer == Answer.COPIED && id.exists() && !name().equals(state.idOwner())) {
-            id.write(derivedFrom(id.get(new Findings())));
+            id.write(derivedFrom(id.get(new ValidationReport())));
         }
         Stored answered = new Stored(name(), state.host(), name(), new NameChange(change.formerName(), answer, false));
         if (!file.write(answered)) {

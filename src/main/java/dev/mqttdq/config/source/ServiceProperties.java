@@ -1,6 +1,6 @@
 package dev.mqttdq.config.source;
 
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -83,11 +83,11 @@ public record ServiceProperties(
      * because loading the configuration reports it together with all other problems.
      */
     public static ServiceProperties of(ConfigurableEnvironment environment) {
-        return bind(environment.getPropertySources(), new Findings());
+        return bind(environment.getPropertySources(), new ValidationReport());
     }
 
     /** Runs at every reload too, so that a mistake shows before the next restart. */
-    public static void validate(PropertySources sources, Findings findings) {
+    public static void validate(PropertySources sources, ValidationReport findings) {
         Viewer viewer = bind(sources, findings).viewer();
         if (viewer.username().isEmpty() && !viewer.password().isEmpty()) {
             findings.warn("mqtt-dq.viewer.password is set without mqtt-dq.viewer.username");
@@ -97,7 +97,7 @@ public record ServiceProperties(
         }
     }
 
-    private static ServiceProperties bind(PropertySources sources, Findings findings) {
+    private static ServiceProperties bind(PropertySources sources, ValidationReport findings) {
         BindHandler reporter = new BindHandler() {
             @Override
             public @Nullable Object onFailure(

@@ -1,8 +1,8 @@
 package dev.mqttdq.config.source;
 
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
@@ -53,7 +53,7 @@ public final class SpringSettings {
     }
 
     /** Merges all property sources over settings of lower precedence. */
-    public Map<String, Object> over(Map<String, Object> lowest, Findings findings) {
+    public Map<String, Object> over(Map<String, Object> lowest, ValidationReport findings) {
         List<Map<String, Object>> layers = sources.stream()
                 .map(source -> SettingsTree.of(Settings.ALL, read(source, findings), findings))
                 .toList();
@@ -73,7 +73,7 @@ public final class SpringSettings {
         return merged;
     }
 
-    private static Map<String, Object> read(EnumerablePropertySource<?> source, Findings findings) {
+    private static Map<String, Object> read(EnumerablePropertySource<?> source, ValidationReport findings) {
         Map<String, Object> tree = new LinkedHashMap<>();
         for (String property : source.getPropertyNames()) {
             // a.b[c.d].e has four elements.
@@ -86,7 +86,7 @@ public final class SpringSettings {
                 if (SECTIONS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
                     findings.refuse(
                             PREFIX + "." + String.join(".", path.subList(1, path.size())),
-                            Findings.unknown(path.get(1), SECTIONS));
+                            ValidationReport.unknown(path.get(1), SECTIONS));
                 } else if (OTHERS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
                     SettingsTree.insert(tree, path.subList(1, path.size()), plain(source.getProperty(property)));
                 } else if (path.size() > 2) {
@@ -98,9 +98,10 @@ public final class SpringSettings {
     }
 
     /** Warns about an unknown key. Earlier releases accepted such keys, so rejecting one would break an upgrade. */
-    private static void warnIfUnknown(String key, Findings findings) {
+    private static void warnIfUnknown(String key, ValidationReport findings) {
         if (SERVICE_KEYS.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(key)::equals)) {
-            findings.warn(PREFIX + "." + Printable.of(key) + " is ignored: " + Findings.unknown(key, SERVICE_KEYS));
+            findings.warn(
+                    PREFIX + "." + Printable.of(key) + " is ignored: " + ValidationReport.unknown(key, SERVICE_KEYS));
         }
     }
 

@@ -4,7 +4,7 @@ import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.ByteSize;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BatchSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings;
@@ -22,7 +22,7 @@ final class BatchRules {
 
     private BatchRules() {}
 
-    static void check(Configuration configuration, BridgeSettings bridge, String path, Findings findings) {
+    static void check(Configuration configuration, BridgeSettings bridge, String path, ValidationReport findings) {
         BatchSettings batch = bridge.batch();
         if (batch.maxBytes() < MIN_BYTES || batch.maxBytes() > MAX_BYTES) {
             findings.refuse(path + ".batch.max_bytes", ByteSize.format(batch.maxBytes()), "must be from 1KB to 1MB");
@@ -43,7 +43,7 @@ final class BatchRules {
         }
     }
 
-    private static void checkTopic(BridgeSettings bridge, String topic, String key, Findings findings) {
+    private static void checkTopic(BridgeSettings bridge, String topic, String key, ValidationReport findings) {
         if (topic.contains("+")
                 || topic.contains("#")
                 || topic.contains("${")
@@ -64,7 +64,7 @@ final class BatchRules {
         }
     }
 
-    private static void checkSender(BridgeSettings bridge, String path, Findings findings) {
+    private static void checkSender(BridgeSettings bridge, String path, ValidationReport findings) {
         if (!bridge.batch().receipts() && (bridge.protoVer() != ProtocolVersion.V5 || bridge.allowsVersionFallback())) {
             findings.warn(path
                     + ".batch.receipts is false: without MQTT 5, a broker may acknowledge a batch above its size limit"
@@ -90,7 +90,7 @@ final class BatchRules {
     }
 
     private static void checkReceiver(
-            Configuration configuration, BridgeSettings bridge, String path, Findings findings) {
+            Configuration configuration, BridgeSettings bridge, String path, ValidationReport findings) {
         if (bridge.batch().isEnabled()) {
             findings.refuse(
                     path + ".unbatch",

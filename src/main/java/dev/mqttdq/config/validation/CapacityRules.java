@@ -2,7 +2,7 @@ package dev.mqttdq.config.validation;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import java.lang.management.ManagementFactory;
@@ -139,7 +139,7 @@ public final class CapacityRules {
         return configuration.bridges().values().stream().filter(BridgeSettings::enable);
     }
 
-    static void check(Configuration configuration, MemoryBudget budget, Findings findings) {
+    static void check(Configuration configuration, MemoryBudget budget, ValidationReport findings) {
         long partitions = configuration.queues().declared().size();
         long connections = partitions;
         for (BridgeSettings bridge : configuration.bridges().values()) {
@@ -173,7 +173,8 @@ public final class CapacityRules {
      * A session is acknowledged in order, so one bridge's delay would fill the in-flight window with the messages of
      * the others.
      */
-    private static void checkCommitInterval(BridgeSettings bridge, Configuration configuration, Findings findings) {
+    private static void checkCommitInterval(
+            BridgeSettings bridge, Configuration configuration, ValidationReport findings) {
         if (bridge.queue().commitInterval().isZero() || bridge.source().link().clientid() == null) {
             return;
         }

@@ -2,8 +2,8 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.ByteSize;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigurationRules {
 
     private final Configuration configuration;
-    private final Findings findings;
+    private final ValidationReport findings;
 
-    private ConfigurationRules(Configuration configuration, Findings findings) {
+    private ConfigurationRules(Configuration configuration, ValidationReport findings) {
         this.configuration = configuration;
         this.findings = findings;
     }
 
-    public static void check(Configuration configuration, Findings findings) {
+    public static void check(Configuration configuration, ValidationReport findings) {
         ConfigurationRules rules = new ConfigurationRules(configuration, findings);
         configuration.bridges().values().forEach(rules::check);
         rules.refuseSharedDirectories();
@@ -380,7 +380,11 @@ public final class ConfigurationRules {
     }
 
     static void checkIdentity(
-            String path, @Nullable Path certfile, @Nullable Path keyfile, @Nullable String bundle, Findings findings) {
+            String path,
+            @Nullable Path certfile,
+            @Nullable Path keyfile,
+            @Nullable String bundle,
+            ValidationReport findings) {
         if (certfile != null && keyfile == null) {
             findings.refuse(path + ".ssl.keyfile", "is required with ssl.certfile");
         }
@@ -531,7 +535,7 @@ public final class ConfigurationRules {
         });
     }
 
-    public static void check(AutoCreate autoCreate, String path, Findings findings) {
+    public static void check(AutoCreate autoCreate, String path, ValidationReport findings) {
         if (autoCreate.regular() != null && autoCreate.lastValue() != null) {
             findings.refuse(path, "must not create both kinds of queues: set regular or lastvalue to false");
         }

@@ -1,7 +1,7 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ final class EngineRules {
 
     private EngineRules() {}
 
-    static void check(Configuration configuration, Findings findings) {
+    static void check(Configuration configuration, ValidationReport findings) {
         EngineSettings.Kafka kafka = configuration.engine().kafka();
         if (!configuration.engine().isShared()) {
             if (!kafka.bootstrapServers().isEmpty()) {
@@ -107,7 +107,7 @@ final class EngineRules {
     }
 
     /** The engine derives the timeouts that are not set, so only those that are can contradict each other. */
-    private static void checkTimeouts(EngineSettings engine, Findings findings) {
+    private static void checkTimeouts(EngineSettings engine, ValidationReport findings) {
         Map<String, Long> millis = new HashMap<>();
         engine.kafka().clientProperties().forEach((key, value) -> {
             if (TIMEOUTS.contains(key) && isBetween(value.strip(), 0, Integer.MAX_VALUE)) {

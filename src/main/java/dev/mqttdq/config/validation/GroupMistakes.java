@@ -1,7 +1,7 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -23,7 +23,7 @@ final class GroupMistakes {
     private GroupMistakes() {}
 
     /** The warning starts with a key of the queue. */
-    static void warnOfLevels(MessageQueueSettings queue, Findings findings) {
+    static void warnOfLevels(MessageQueueSettings queue, ValidationReport findings) {
         String filter = queue.topicFilter().value();
         List<String> levels = levelsOf(filter);
         int literal =
@@ -38,7 +38,7 @@ final class GroupMistakes {
 
     /** Warns if a device's own messages can enter its queue. The warning starts with a key of the queue. */
     static void warnOfOwnMessages(
-            MessageQueueSettings queue, List<MessageQueuesSettings.Rule> rules, Findings findings) {
+            MessageQueueSettings queue, List<MessageQueuesSettings.Rule> rules, ValidationReport findings) {
         if (!queue.servesDevices()) {
             return;
         }
@@ -75,7 +75,7 @@ final class GroupMistakes {
                         .anyMatch(level -> level.equals(rule.username()) || level.equals(rule.clientId()));
     }
 
-    static void warn(Configuration configuration, Findings findings) {
+    static void warn(Configuration configuration, ValidationReport findings) {
         Collection<MessageQueueSettings> queues =
                 configuration.queues().declared().values();
         List<MessageQueuesSettings.Rule> rules =

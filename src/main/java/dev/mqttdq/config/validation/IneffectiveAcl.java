@@ -1,7 +1,7 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
@@ -33,7 +33,7 @@ final class IneffectiveAcl {
 
     private IneffectiveAcl() {}
 
-    static void warn(Configuration configuration, Findings findings) {
+    static void warn(Configuration configuration, ValidationReport findings) {
         Listener listener = configuration.queues().listener();
         if (listener.enabled() == Switch.OFF) {
             if (listener.hasUsers() || !listener.rules().isEmpty()) {
@@ -88,7 +88,7 @@ final class IneffectiveAcl {
                 Stream.concat(rule.topics().stream(), forms).toList());
     }
 
-    private static void warnOfDenyAll(List<Rule> rules, int index, String key, Findings findings) {
+    private static void warnOfDenyAll(List<Rule> rules, int index, String key, ValidationReport findings) {
         Rule rule = rules.get(index);
         if (rule.topics().stream().anyMatch(rule::isDenyAll)
                 && !rule.topics().contains("$queue/#")
@@ -102,7 +102,7 @@ final class IneffectiveAcl {
         }
     }
 
-    private static void warnOfRule(Listener listener, List<Rule> rules, int index, Findings findings) {
+    private static void warnOfRule(Listener listener, List<Rule> rules, int index, ValidationReport findings) {
         Rule rule = rules.get(index);
         String key = RULES + "[" + index + "]";
         LikelyMistakes.warnOfFilters(
@@ -209,7 +209,7 @@ final class IneffectiveAcl {
     }
 
     /** Consumers subscribe to a queue's topic, so a rule for publishing was probably meant for both. */
-    private static void warnOfQueueTopics(List<Rule> rules, Rule rule, String key, Findings findings) {
+    private static void warnOfQueueTopics(List<Rule> rules, Rule rule, String key, ValidationReport findings) {
         boolean lacksCounterpart = PublishAccess.topics(rule)
                 .filter(topic -> QUEUES.stream().anyMatch(topic::overlaps))
                 .anyMatch(topic -> rules.stream()
@@ -223,7 +223,7 @@ final class IneffectiveAcl {
     }
 
     /** A deny rule that stops nothing in its own direction was probably meant for the other one. */
-    private static void warnOfDirection(List<Rule> rules, int index, String key, Findings findings) {
+    private static void warnOfDirection(List<Rule> rules, int index, String key, ValidationReport findings) {
         Rule deny = rules.get(index);
         if (deny.allow()) {
             return;

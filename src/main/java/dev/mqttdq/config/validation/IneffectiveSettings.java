@@ -1,9 +1,9 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -126,15 +126,15 @@ final class IneffectiveSettings {
 
     private final Set<String> implied;
     private final Defaults defaults;
-    private final Findings findings;
+    private final ValidationReport findings;
 
-    private IneffectiveSettings(Set<String> implied, Defaults defaults, Findings findings) {
+    private IneffectiveSettings(Set<String> implied, Defaults defaults, ValidationReport findings) {
         this.defaults = defaults;
         this.implied = implied;
         this.findings = findings;
     }
 
-    static void warn(Configuration configuration, Findings findings) {
+    static void warn(Configuration configuration, ValidationReport findings) {
         IneffectiveSettings check =
                 new IneffectiveSettings(configuration.implied(), configuration.defaults(), findings);
         check.apply(TOP_LEVEL, Settings.ALL, configuration, "");
@@ -154,7 +154,7 @@ final class IneffectiveSettings {
         }
     }
 
-    static void warn(MessageQueueSettings queue, Findings findings) {
+    static void warn(MessageQueueSettings queue, ValidationReport findings) {
         new IneffectiveSettings(Set.of(), Defaults.V1, findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
     }
 

@@ -2,7 +2,7 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -34,7 +34,7 @@ public final class LikelyMistakes {
 
     private LikelyMistakes() {}
 
-    public static void warn(Configuration configuration, Findings findings) {
+    public static void warn(Configuration configuration, ValidationReport findings) {
 
         for (BrokerSettings broker : configuration.brokers()) {
             SslSettings ssl = broker.ssl();
@@ -75,7 +75,7 @@ public final class LikelyMistakes {
 
     /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */
     public static List<String> ofQueue(MessageQueueSettings queue, MessageQueuesSettings configured) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         configured.warnings(queue).forEach(findings::warn);
         warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
         IneffectiveSettings.warn(queue, findings);
@@ -98,7 +98,7 @@ public final class LikelyMistakes {
         return ofQueue(template, configured).stream().map(path::concat).toList();
     }
 
-    static void warnOfFilters(String key, List<TopicFilter> filters, Findings findings) {
+    static void warnOfFilters(String key, List<TopicFilter> filters, ValidationReport findings) {
         List<String> values = filters.stream().map(TopicFilter::value).toList();
         if (values.stream().anyMatch(filter -> filter.contains("*") || filter.endsWith("/>"))) {
             findings.warn(
@@ -133,7 +133,7 @@ public final class LikelyMistakes {
         return EDGE_SPACE.matcher(topic).find();
     }
 
-    private static void warnOfRemoteTopic(String key, BridgeSettings bridge, Findings findings) {
+    private static void warnOfRemoteTopic(String key, BridgeSettings bridge, ValidationReport findings) {
         String topic = bridge.remoteTopic().value();
         if (isPadded(topic)) {
             findings.warn(key + PADDED);
@@ -159,7 +159,8 @@ public final class LikelyMistakes {
     }
 
     /** Three settings exist on both a remote and a bridge. Only the bridge's apply to publishing. */
-    private static void warnOfSettingsOnRemote(Configuration configuration, BridgeSettings bridge, Findings findings) {
+    private static void warnOfSettingsOnRemote(
+            Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
         BrokerSettings remote = bridge.remote();
         boolean usesItsOwn = remote.isLocal()
                 || remote.link().clientid() != null

@@ -1,8 +1,8 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ListenerSsl;
@@ -25,7 +25,7 @@ final class ListenerRules {
 
     private ListenerRules() {}
 
-    static void check(Configuration configuration, Findings findings) {
+    static void check(Configuration configuration, ValidationReport findings) {
         Listener listener = configuration.queues().listener();
         checkTls(listener, findings);
         if (listener.enabled() != Switch.OFF) {
@@ -35,7 +35,7 @@ final class ListenerRules {
         configuration.queues().declared().values().forEach(queue -> warnOfSource(configuration, queue, findings));
     }
 
-    private static void checkTls(Listener listener, Findings findings) {
+    private static void checkTls(Listener listener, ValidationReport findings) {
         ListenerSsl ssl = listener.ssl();
         ConfigurationRules.checkIdentity(Listener.KEY, ssl.certfile(), ssl.keyfile(), ssl.bundle(), findings);
         if (!ssl.isEnabled() && ssl.keyfile() == null && (ssl.port() != 0 || ssl.requiresClientCertificate())) {
@@ -57,7 +57,7 @@ final class ListenerRules {
         }
     }
 
-    private static void warnOfExposure(Listener listener, Findings findings) {
+    private static void warnOfExposure(Listener listener, ValidationReport findings) {
         ListenerSsl ssl = listener.ssl();
         boolean isLoopback =
                 listener.address() != null && new ServerAddress(listener.address(), listener.port()).isThisMachine();
@@ -101,7 +101,7 @@ final class ListenerRules {
     }
 
     /** The listener forwards unmatched topics to the local broker. {@link LoopFinder} finds the loops of bridges. */
-    private static void checkOwnPort(Configuration configuration, Findings findings) {
+    private static void checkOwnPort(Configuration configuration, ValidationReport findings) {
         BrokerSettings local = configuration.local();
         Collection<MessageQueueSettings> queues =
                 configuration.queues().declared().values();
@@ -138,7 +138,8 @@ final class ListenerRules {
     }
 
     /** A message that a bridge stores from the listener is not forwarded to the local broker. */
-    private static void warnOfSource(Configuration configuration, MessageQueueSettings queue, Findings findings) {
+    private static void warnOfSource(
+            Configuration configuration, MessageQueueSettings queue, ValidationReport findings) {
         FilterLevels topics = new FilterLevels(queue.topicFilter().value());
         List<BridgeSettings> storing = configuration.listenerBridges().stream()
                 .filter(bridge -> bridge.filterTopic().all().stream()

@@ -2,10 +2,10 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
@@ -46,7 +46,7 @@ public final class MessageQueueReader {
      * @param configured supplies the user properties that identify publishers
      */
     public static MessageQueueSettings created(Map<String, ?> tree, MessageQueuesSettings configured) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         String name = nameIn(tree, findings);
         if (!findings.concern(NAME) && !MessageQueueSettings.NAME.matcher(name).matches()) {
             findings.refuse(NAME, name, MessageQueueSettings.NAME_RULE);
@@ -56,7 +56,7 @@ public final class MessageQueueReader {
 
     /** Reads the output of {@link EffectiveConfiguration#queue}, and accepts any queue name. */
     public static MessageQueueSettings stored(Map<String, ?> tree) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         return read(nameIn(tree, findings), queue(tree, findings), new SettingsReader(findings), findings);
     }
 
@@ -77,7 +77,7 @@ public final class MessageQueueReader {
             Collection<String> staying,
             Map<String, ?> tree,
             MessageQueuesSettings configured) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         String name = tree.containsKey(NAME) ? nameIn(tree, findings) : present.name();
         if (!findings.concern(NAME) && !name.equals(present.name())) {
             findings.refuse(NAME, name, "must be '" + present.name() + "' as in the path, and cannot be changed");
@@ -107,7 +107,7 @@ public final class MessageQueueReader {
      */
     public static List<String> warnings(
             Map<String, ?> tree, @Nullable MessageQueueSettings before, MessageQueueSettings after) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         Map<String, Object> values = queue(tree, findings);
         if (before != null) {
             Map<String, Object> present = queue(EffectiveConfiguration.queue(before, Map.of()), findings);
@@ -120,11 +120,11 @@ public final class MessageQueueReader {
 
     /** The same for the options of all queues. */
     public static List<String> warnings(Map<String, ?> options) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         return warnings(OPTIONS, uniform(OPTIONS, options, List.of("source"), findings), findings);
     }
 
-    private static List<String> warnings(Settings<?> settings, Map<String, Object> values, Findings findings) {
+    private static List<String> warnings(Settings<?> settings, Map<String, Object> values, ValidationReport findings) {
         new SettingsReader(findings).read(settings, values, "", Map.of(NAME, ""));
         values.forEach((key, value) -> {
             if (SitePlaceholders.occurIn(value.toString())
@@ -139,7 +139,7 @@ public final class MessageQueueReader {
 
     /** Patches the options: omitted ones keep their values. */
     public static Options options(Options present, Map<String, ?> tree, MessageQueuesSettings configured) {
-        Findings findings = new Findings();
+        ValidationReport findings = new ValidationReport();
         Map<String, Object> values = uniform(OPTIONS, tree, List.of("source"), findings);
         Map<String, Object> merged = uniform(OPTIONS, EffectiveConfiguration.options(present), List.of(), findings);
         for (String kind : List.of("auto_create.regular", "auto_create.lastvalue")) {
@@ -160,7 +160,7 @@ public final class MessageQueueReader {
         return options;
     }
 
-    private static String nameIn(Map<String, ?> tree, Findings findings) {
+    private static String nameIn(Map<String, ?> tree, ValidationReport findings) {
         if (tree.get(NAME) instanceof String name && !name.isEmpty()) {
             return name;
         }
@@ -168,19 +168,19 @@ public final class MessageQueueReader {
         return "";
     }
 
-    private static Map<String, Object> queue(Map<String, ?> tree, Findings findings) {
+    private static Map<String, Object> queue(Map<String, ?> tree, ValidationReport findings) {
         return uniform(Settings.QUEUE, tree, BESIDE_QUEUE, findings);
     }
 
     private static Map<String, Object> uniform(
-            Settings<?> settings, Map<String, ?> tree, List<String> beside, Findings findings) {
+            Settings<?> settings, Map<String, ?> tree, List<String> beside, ValidationReport findings) {
         Map<String, Object> own = new LinkedHashMap<>(tree);
         own.keySet().removeAll(beside);
         return SettingsTree.of(settings, own, findings);
     }
 
     private static MessageQueueSettings read(
-            String name, Map<String, Object> values, SettingsReader reader, Findings findings) {
+            String name, Map<String, Object> values, SettingsReader reader, ValidationReport findings) {
         MessageQueueSettings settings = reader.read(Settings.QUEUE, values, "", Map.of(NAME, name));
         findings.throwIfAny();
         return settings;

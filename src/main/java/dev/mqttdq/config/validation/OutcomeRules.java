@@ -1,7 +1,7 @@
 package dev.mqttdq.config.validation;
 
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.FilterLevels;
 import java.util.ArrayDeque;
@@ -71,7 +71,7 @@ public final class OutcomeRules {
         return false;
     }
 
-    static void check(Map<String, MessageQueueSettings> declared, Findings findings) {
+    static void check(Map<String, MessageQueueSettings> declared, ValidationReport findings) {
         declared.forEach((name, queue) -> {
             String path = SettingsTree.item("queues.declare", name) + ".";
             conflicts(queue, other -> Optional.ofNullable(declared.get(other)))

@@ -1,7 +1,7 @@
 package dev.mqttdq.config.validation;
 
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
 import dev.mqttdq.config.settings.BrokerSettings;
@@ -16,7 +16,7 @@ final class ProfileRules {
 
     private ProfileRules() {}
 
-    static void check(BrokerSettings broker, Findings findings) {
+    static void check(BrokerSettings broker, ValidationReport findings) {
         String path = broker.key();
         Profile profile = broker.profile();
         if (profile == null) {
@@ -31,7 +31,7 @@ final class ProfileRules {
         }
     }
 
-    static void check(String path, BridgeSettings bridge, Findings findings) {
+    static void check(String path, BridgeSettings bridge, ValidationReport findings) {
         if (bridge.source().profile() == Profile.AZURE_IOT_HUB
                 && bridge.source().link().clientid() == null) {
             findings.warn(
@@ -91,7 +91,8 @@ final class ProfileRules {
         return topic;
     }
 
-    private static void checkEmqxSession(String path, BridgeSettings bridge, Profile.Limits limits, Findings findings) {
+    private static void checkEmqxSession(
+            String path, BridgeSettings bridge, Profile.Limits limits, ValidationReport findings) {
         if (bridge.remoteSession() != BridgeSettings.RemoteSession.PERSISTENT
                 || bridge.remoteQos().apply(Qos.EXACTLY_ONCE).atMost(limits.qos()) != Qos.EXACTLY_ONCE) {
             return;

@@ -1,8 +1,8 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
-import dev.mqttdq.config.binding.Findings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -25,7 +25,7 @@ public final class SourceRules {
 
     private SourceRules() {}
 
-    static void check(Configuration configuration, Findings findings) {
+    static void check(Configuration configuration, ValidationReport findings) {
         for (BridgeSettings bridge : configuration.listenerBridges()) {
             String path = "bridges." + bridge.name();
             checkListener(configuration, path, bridge.filterTopic().all(), findings);
@@ -62,7 +62,7 @@ public final class SourceRules {
         }
     }
 
-    private static void checkWhenFull(Configuration configuration, BridgeSettings bridge, Findings findings) {
+    private static void checkWhenFull(Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
         if (bridge.queue().whenFull() != StorageSettings.WhenFull.WAIT) {
             return;
         }
@@ -82,7 +82,7 @@ public final class SourceRules {
     }
 
     private static void warnOfSharedTopics(
-            Configuration configuration, String path, String key, TopicFilters filters, Findings findings) {
+            Configuration configuration, String path, String key, TopicFilters filters, ValidationReport findings) {
         Stream<String> bridges = configuration.listenerBridges().stream()
                 .filter(bridge -> bridge.filterTopic().overlaps(filters))
                 .map(bridge -> "bridges." + bridge.name());
@@ -131,7 +131,7 @@ public final class SourceRules {
     }
 
     private static void checkListener(
-            Configuration configuration, String path, List<TopicFilter> filters, Findings findings) {
+            Configuration configuration, String path, List<TopicFilter> filters, ValidationReport findings) {
         MessageQueuesSettings.Listener listener = configuration.queues().listener();
         if (listener.enabled() == MessageQueuesSettings.Switch.OFF) {
             findings.refuse(

@@ -1,6 +1,6 @@
 package dev.mqttdq.config.validation;
 
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
@@ -11,7 +11,7 @@ final class TokenRules {
 
     private TokenRules() {}
 
-    static void check(BrokerSettings broker, Findings findings) {
+    static void check(BrokerSettings broker, ValidationReport findings) {
         AccessSettings access = broker.access();
         String method = broker.key() + ".auth_method";
         if (access.authMethod() == null) {
@@ -30,7 +30,7 @@ final class TokenRules {
         }
     }
 
-    static void check(BridgeSettings bridge, String path, Findings findings) {
+    static void check(BridgeSettings bridge, String path, ValidationReport findings) {
         BrokerSettings remote = bridge.remote();
         if (remote.access().authMethod() == null || remote.protoVer() != ProtocolVersion.V5) {
             return;

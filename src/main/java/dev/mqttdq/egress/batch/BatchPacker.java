@@ -9,7 +9,7 @@ import dev.mqttdq.egress.feed.DeliveryOutcomes;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.send.Outgoing;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
@@ -81,7 +81,7 @@ final class BatchPacker {
     private List<StreamCursor> cursors = List.of();
     private List<PartitionFeed> cursorFeeds = List.of();
 
-    /** Compressed bytes per unit of {@link BridgeMessage#weight}. */
+    /** Compressed bytes per unit of {@link ApplicationMessage#weight}. */
     private double ratio = 0.25;
 
     private long number;
@@ -212,7 +212,7 @@ final class BatchPacker {
         }
         long now = context.runtime().loop().nanoTime();
         long age = TimeUnit.MILLISECONDS.toNanos(
-                Math.max(0, context.runtime().wallClock().millis() - oldest));
+                Math.max(0, context.runtime().messageClock().millis() - oldest));
         long maxDelay = batch.maxDelay().toNanos();
         // The age alone would hold a message for too long if it comes from a clock that was ahead.
         long overdueIn = maxDelay - Math.max(age, age == 0 ? now - waitingSince : 0);
@@ -281,7 +281,7 @@ final class BatchPacker {
 
     /** Takes one message from each partition in turn, and at least one in all. */
     private List<Share> choose(List<StreamCursor> from, long maxWeight, int maxMessages) {
-        long nowMillis = context.runtime().wallClock().millis();
+        long nowMillis = context.runtime().messageClock().millis();
         from.forEach(cursor -> dropUndeliverable(cursor, nowMillis));
         List<Share> shares = from.stream().map(Share::new).toList();
         Deque<Share> open = new ArrayDeque<>();
@@ -313,7 +313,7 @@ final class BatchPacker {
         BridgeSettings current = settings.get();
         cursor.removeIf(stored -> {
             Outgoing.Impossible expired = Outgoing.expiry(
-                    stored.message().correctedBy(context.runtime().wallClock()), current, nowMillis);
+                    stored.message().correctedBy(context.runtime().messageClock()), current, nowMillis);
             if (expired != null) {
                 outcomes.drop(cursor.feed, stored, expired.reason(), 0, expired.detail());
             }
@@ -339,14 +339,14 @@ final class BatchPacker {
 
     private Packed pack(List<Share> shares) {
         List<StreamCursor.Section> sections = new ArrayList<>();
-        List<BridgeMessage> messages = new ArrayList<>();
+        List<ApplicationMessage> messages = new ArrayList<>();
         long bytesBefore = 0;
         for (Share share : shares) {
             sections.add(share.cursor.section(share.stored));
             for (int i = 0; i < share.stored.size(); i++) {
                 OutboundPublish publish = share.mapped.get(i);
                 long arrival = context.arrivalMillis(share.stored.get(i));
-                messages.add(new BridgeMessage(
+                messages.add(new ApplicationMessage(
                         publish.topic(),
                         publish.payload(),
                         publish.qos(),

@@ -5,8 +5,8 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.flow.AckTimeout;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -27,7 +27,7 @@ final class ReceiptWatch {
     private final String bridge;
     private final String topic;
     private final Duration timeout;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Runnable wakeUp;
     private final Consumer<Receipt> received;
     private final AckTimeout overdue;
@@ -44,7 +44,7 @@ final class ReceiptWatch {
     ReceiptWatch(
             BridgeSettings settings,
             String batchTopic,
-            EventLoop loop,
+            SerialLoop loop,
             RandomGenerator random,
             Runnable wakeUp,
             Consumer<Receipt> received) {

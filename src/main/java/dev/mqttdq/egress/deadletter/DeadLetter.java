@@ -1,6 +1,6 @@
 package dev.mqttdq.egress.deadletter;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.DropReason;
 import java.time.InstantSource;
 
@@ -11,7 +11,8 @@ import java.time.InstantSource;
  * @param detail the error text of the remote or the network
  * @param givenUpAtMillis wall clock, in milliseconds since the epoch
  */
-public record DeadLetter(BridgeMessage message, DropReason reason, int attempts, String detail, long givenUpAtMillis) {
+public record DeadLetter(
+        ApplicationMessage message, DropReason reason, int attempts, String detail, long givenUpAtMillis) {
 
     private static final int FIELDS = 4;
 
@@ -20,12 +21,12 @@ public record DeadLetter(BridgeMessage message, DropReason reason, int attempts,
             "it expired only because the system clock stepped, so it may still be valid";
 
     /** The message as it arrives anew. A clock step that has made it a dead letter no longer counts. */
-    public BridgeMessage arrivingNow(InstantSource clock) {
+    public ApplicationMessage arrivingNow(InstantSource clock) {
         return correctedMessage(clock).arrivingAt(clock.millis());
     }
 
-    /** See {@link BridgeMessage#correctedBy}. A clock step alone does not make a dead letter expire. */
-    public BridgeMessage correctedMessage(InstantSource clock) {
+    /** See {@link ApplicationMessage#correctedBy}. A clock step alone does not make a dead letter expire. */
+    public ApplicationMessage correctedMessage(InstantSource clock) {
         return message.isExpiredByClockStep(clock) ? message.withProvenAge(clock) : message.correctedBy(clock);
     }
 
@@ -35,7 +36,7 @@ public record DeadLetter(BridgeMessage message, DropReason reason, int attempts,
     }
 
     /** Reverses {@link #toKey}. */
-    static DeadLetter of(BridgeMessage message, String key) {
+    static DeadLetter of(ApplicationMessage message, String key) {
         String[] fields = key.split(" ", FIELDS);
         return new DeadLetter(
                 message,

@@ -6,7 +6,7 @@ import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -31,21 +31,21 @@ public record ConnectorContext(
 
     /** When a message first reached the bridge, by the system clock. */
     public long arrivalMillis(StoredMessage stored) {
-        return AgeClock.presumed(runtime.wallClock(), Append.originalArrival(stored))
+        return AgeClock.presumed(runtime.messageClock(), Append.originalArrival(stored))
                 + sending.systemClock().millis()
-                - runtime.wallClock().millis();
+                - runtime.messageClock().millis();
     }
 
     /** The message as it is forwarded, before the remote's limits apply. */
-    public BridgeMessage forwarded(StoredMessage stored, BridgeSettings settings) {
-        BridgeMessage corrected = stored.message().correctedBy(runtime.wallClock());
-        BridgeMessage message = settings.arrivalProperty()
+    public ApplicationMessage forwarded(StoredMessage stored, BridgeSettings settings) {
+        ApplicationMessage corrected = stored.message().correctedBy(runtime.messageClock());
+        ApplicationMessage message = settings.arrivalProperty()
                 ? corrected.withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)))
                 : corrected;
         String site = settings.site();
         return site == null
                 ? message
-                : new BridgeMessage(
+                : new ApplicationMessage(
                         message.topic(),
                         message.payload(),
                         message.qos(),

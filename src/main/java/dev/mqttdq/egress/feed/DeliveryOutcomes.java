@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
@@ -63,7 +63,7 @@ public final class DeliveryOutcomes {
     /** Discards a message that has provably expired, and dead-letters any other. */
     public void drop(PartitionFeed feed, StoredMessage stored, DropReason reason, int attempts, String detail) {
         if (reason == DropReason.EXPIRED
-                && stored.message().isExpiredByClockStep(context.runtime().wallClock())) {
+                && stored.message().isExpiredByClockStep(context.runtime().messageClock())) {
             drop(feed, stored, DropReason.CLOCK_STEP, attempts, DeadLetter.CLOCK_STEP_DETAIL);
             return;
         }
@@ -71,7 +71,7 @@ public final class DeliveryOutcomes {
             feed.endRejection(stored);
         }
 
-        BridgeMessage message = stored.message();
+        ApplicationMessage message = stored.message();
         if (reason == DropReason.EXPIRED || reason == DropReason.TOO_OLD) {
             feed.settle(stored, Settlement.dropped(reason));
         } else {
@@ -80,7 +80,7 @@ public final class DeliveryOutcomes {
                     reason,
                     attempts,
                     detail,
-                    context.runtime().wallClock().millis());
+                    context.runtime().messageClock().millis());
             feed.settleAfter(
                     stored,
                     Settlement.dropped(reason),

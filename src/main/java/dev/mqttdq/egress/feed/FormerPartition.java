@@ -1,6 +1,6 @@
 package dev.mqttdq.egress.feed;
 
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StoredMessage;
@@ -39,7 +39,7 @@ public final class FormerPartition {
     private static final int MAX_TOPICS = 50_000;
 
     private final PartitionQueue queue;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Runnable onChange;
 
     /** Hash codes, to bound the memory; a collision only delays a topic. Null until the first scan. */
@@ -51,7 +51,7 @@ public final class FormerPartition {
     private long scannedMessages = -1;
 
     /** @param onChange runs when it holds fewer topics */
-    public FormerPartition(PartitionQueue queue, EventLoop loop, Runnable onChange) {
+    public FormerPartition(PartitionQueue queue, SerialLoop loop, Runnable onChange) {
         this.queue = queue;
         this.loop = loop;
         this.onChange = onChange;

@@ -7,7 +7,7 @@ import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
@@ -51,7 +51,7 @@ final class ParkedTopics {
     private static final long NOT_DEFERRED = Long.MAX_VALUE;
 
     private final PartitionQueue queue;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Runnable wakeUp;
     private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
@@ -88,7 +88,7 @@ final class ParkedTopics {
      */
     ParkedTopics(
             PartitionQueue queue,
-            EventLoop loop,
+            SerialLoop loop,
             Runnable wakeUp,
             Supplier<BridgeSettings> settings,
             ReadAheadMemory memory,

@@ -5,7 +5,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -54,7 +54,7 @@ public final class PartitionFeed {
             long offset, long sinceNanos, @Nullable DeliveryProblem problem) {}
 
     private final PartitionQueue queue;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Runnable wakeUp;
     private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
@@ -89,7 +89,11 @@ public final class PartitionFeed {
 
     /** @param wakeUp runs on the loop when there is something new to send */
     public PartitionFeed(
-            PartitionQueue queue, EventLoop loop, Runnable wakeUp, HeapShare share, Supplier<BridgeSettings> settings) {
+            PartitionQueue queue,
+            SerialLoop loop,
+            Runnable wakeUp,
+            HeapShare share,
+            Supplier<BridgeSettings> settings) {
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;

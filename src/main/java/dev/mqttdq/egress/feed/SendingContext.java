@@ -3,7 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SendingContext(
         ConcurrentMap<String, Long> retries,
-        BiConsumer<BridgeMessage, Duration> publishLatency,
+        BiConsumer<ApplicationMessage, Duration> publishLatency,
         DeadLetters deadLetters,
         @Nullable String node,
         RemoteLinks links,

@@ -88,7 +88,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     public boolean hasExpiredInflight() {
-        InstantSource clock = context.runtime().wallClock();
+        InstantSource clock = context.runtime().messageClock();
         long nowMillis = clock.millis();
         return inflight.stream()
                 .map(delivery -> delivery.message.message().correctedBy(clock))
@@ -298,7 +298,7 @@ public final class MessageSender extends Sender<Delivery> {
                         context.forwarded(stored, settings),
                         settings,
                         limits,
-                        context.runtime().wallClock().millis())
+                        context.runtime().messageClock().millis())
                 .forKey(stored.key());
         return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
     }

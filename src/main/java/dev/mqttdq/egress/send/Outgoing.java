@@ -3,7 +3,7 @@ package dev.mqttdq.egress.send;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
@@ -29,19 +29,19 @@ public sealed interface Outgoing {
     record Impossible(DropReason reason, String detail) implements Outgoing {}
 
     /** @param nowMillis wall clock, in milliseconds since the epoch */
-    static Outgoing of(BridgeMessage message, BridgeSettings settings, Connack limits, long nowMillis) {
+    static Outgoing of(ApplicationMessage message, BridgeSettings settings, Connack limits, long nowMillis) {
         boolean v5 =
                 settings.protoVer() == ProtocolVersion.V5 && limits.features().version() == ProtocolVersion.V5;
         return of(message, settings, limits, settings.remote().profile(), v5, nowMillis);
     }
 
     /** Prepares a message inside a batch, which no limit of the remote affects. */
-    static Outgoing inBatch(BridgeMessage message, BridgeSettings settings, long nowMillis) {
+    static Outgoing inBatch(ApplicationMessage message, BridgeSettings settings, long nowMillis) {
         return of(message, settings, Connack.UNLIMITED, null, true, nowMillis);
     }
 
     private static Outgoing of(
-            BridgeMessage message,
+            ApplicationMessage message,
             BridgeSettings settings,
             Connack limits,
             @Nullable Profile profile,
@@ -128,7 +128,7 @@ public sealed interface Outgoing {
     }
 
     /** Null unless the message has expired or is too old. */
-    static @Nullable Impossible expiry(BridgeMessage message, BridgeSettings settings, long nowMillis) {
+    static @Nullable Impossible expiry(ApplicationMessage message, BridgeSettings settings, long nowMillis) {
         if (message.unexpired(nowMillis).isEmpty()) {
             return new Impossible(DropReason.EXPIRED, "its Message Expiry Interval has passed");
         }

@@ -19,7 +19,7 @@ import dev.mqttdq.egress.retry.RetryPolicy;
 import dev.mqttdq.egress.retry.RetrySlots;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -72,7 +72,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
      * @param pump calls {@link #send}
      */
     public record Parts(
-            ConnectorContext context, EventLoop loop, PartitionFeeds feeds, CoalescedTask pump, Owner owner) {}
+            ConnectorContext context, SerialLoop loop, PartitionFeeds feeds, CoalescedTask pump, Owner owner) {}
 
     /** Finding a topic costs up to six connects, so beyond this many the search is paced by the connect budget. */
     private static final int FEW_PARKED_TOPICS = 10;
@@ -82,7 +82,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
             "the connection closes repeatedly, and the remote accepts such messages later; if it limits the rate, set max_publish_rate");
 
     protected final ConnectorContext context;
-    public final EventLoop loop;
+    public final SerialLoop loop;
     protected final PartitionFeeds feeds;
     protected final CoalescedTask pump;
     protected final InflightWindow window;

@@ -103,7 +103,7 @@ public final class PositionStore {
     }
 
     StreamPositions.Stream stream(String topic, String id) {
-        return positions.stream(topic, id, runtime.wallClock().millis());
+        return positions.stream(topic, id, runtime.messageClock().millis());
     }
 
     /**
@@ -192,8 +192,8 @@ public final class PositionStore {
 
     private CompletableFuture<?> write(List<Long> ends) {
         endOffsets = ends;
-        PositionLog.Write next =
-                documents.next(positions, listenOnly, ends, runtime.wallClock().millis());
+        PositionLog.Write next = documents.next(
+                positions, listenOnly, ends, runtime.messageClock().millis());
         if (next == null) {
             return CompletableFuture.completedFuture(null);
         }

@@ -6,7 +6,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -41,7 +41,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
     private static final int CHARS_PER_ENTRY = 100;
 
     private final SupervisedConnection supervisor;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final SourceMonitor monitor;
     private final String receiver;
 

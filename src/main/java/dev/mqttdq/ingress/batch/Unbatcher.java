@@ -13,9 +13,9 @@ import dev.mqttdq.ingress.PartitionChannel;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RepeatedWarning;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicHash;
@@ -73,7 +73,7 @@ public final class Unbatcher {
     @FunctionalInterface
     public interface DeadLetterSink {
         /** @param whenDone runs when it is on disk or will not be stored */
-        void keep(BridgeMessage batch, String cause, Runnable whenDone);
+        void keep(ApplicationMessage batch, String cause, Runnable whenDone);
     }
 
     /**
@@ -89,12 +89,12 @@ public final class Unbatcher {
             SourceMonitor monitor) {}
 
     /** @param resent true for a dead letter, whose place in its stream has passed */
-    private record Received(BridgeMessage batch, AppendListener listener, boolean resent, long atNanos) {}
+    private record Received(ApplicationMessage batch, AppendListener listener, boolean resent, long atNanos) {}
 
     private final LocalSubscription subscription;
     private final Target target;
     private final ClientRuntime runtime;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final PositionStore positions;
     private final ReceiptPublisher receipts;
     private final Echoes echoes;
@@ -146,11 +146,11 @@ public final class Unbatcher {
     }
 
     /** Unpacks a dead letter again. If it is still invalid, it becomes a new dead letter. */
-    public void resend(BridgeMessage batch, AppendListener listener) {
+    public void resend(ApplicationMessage batch, AppendListener listener) {
         submit(batch, listener, true);
     }
 
-    void submit(BridgeMessage batch, AppendListener listener, boolean resent) {
+    void submit(ApplicationMessage batch, AppendListener listener, boolean resent) {
         Received received = new Received(batch, listener, resent, loop.nanoTime());
         loop.execute(() -> {
             waiting.add(received);
@@ -269,7 +269,7 @@ public final class Unbatcher {
                 batch = BatchCodec.decode(
                         received.batch.payload(),
                         topic + "/",
-                        runtime.wallClock().millis(),
+                        runtime.messageClock().millis(),
                         maxUnpackedBytes);
             } catch (InvalidBatchException e) {
                 weight += e.unpackedBytes();
@@ -283,7 +283,9 @@ public final class Unbatcher {
                 return;
             }
             messages += batch.messages().size();
-            weight += batch.messages().stream().mapToLong(BridgeMessage::weight).sum();
+            weight += batch.messages().stream()
+                    .mapToLong(ApplicationMessage::weight)
+                    .sum();
             add(received, batch);
         }
 
@@ -314,7 +316,7 @@ public final class Unbatcher {
             int next = 0;
             boolean gap = false;
             for (BatchHeader.Section section : header.streams()) {
-                List<BridgeMessage> unpacked = batch.messages().subList(next, next + (int) section.size());
+                List<ApplicationMessage> unpacked = batch.messages().subList(next, next + (int) section.size());
                 next += unpacked.size();
                 StreamPositions.Stream stream = positions.stream(topic, section.id());
                 boolean continues = stream.isContinuedBy(section);
@@ -369,7 +371,7 @@ public final class Unbatcher {
             return header.receipts() && !positions.isListenOnly();
         }
 
-        private static long packetSize(BridgeMessage message) {
+        private static long packetSize(ApplicationMessage message) {
             return new OutboundPublish(message.topic(), message.payload(), message.qos(), false, message.properties())
                     .packetSize();
         }
@@ -385,7 +387,7 @@ public final class Unbatcher {
                 boolean senderKeeps,
                 BatchHeader.Section section,
                 StreamPositions.Stream stream,
-                List<BridgeMessage> unpacked) {
+                List<ApplicationMessage> unpacked) {
             String topic = received.batch.topic();
             long[] at = section.expand();
             for (int i = 0; i < at.length; i++) {
@@ -393,7 +395,7 @@ public final class Unbatcher {
                     duplicates++;
                     continue;
                 }
-                BridgeMessage message = unpacked.get(i);
+                ApplicationMessage message = unpacked.get(i);
                 String key = PositionStore.recordKey(
                         topic, section.id(), at[i], superseding.contains(stream) ? stream.settledBelow() : 0);
                 int partition = TopicHash.partition(message.topic(), appends.size());
@@ -410,7 +412,7 @@ public final class Unbatcher {
             return at.length;
         }
 
-        private boolean accepts(String batchTopic, BridgeMessage message) {
+        private boolean accepts(String batchTopic, ApplicationMessage message) {
             Selection wanted = subscription.wanted();
             if (wanted.excludes(message.topic()) && !move.keeps(batchTopic, message.topic())) {
                 return false;
@@ -431,7 +433,7 @@ public final class Unbatcher {
             return true;
         }
 
-        private AppendListener listener(BridgeMessage message, long sinceNanos) {
+        private AppendListener listener(ApplicationMessage message, long sinceNanos) {
             return new AppendListener() {
                 @Override
                 public void stored() {

@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public final class CatchUp {
     private final LocalSubscription subscription;
     private final SessionContext context;
     private final Intake intake;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final PauseWatch pause;
 
     /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
@@ -65,7 +65,7 @@ public final class CatchUp {
     private @Nullable Duration fixedDelay;
 
     /** The round whose UNSUBSCRIBE is waiting, if any. */
-    private @Nullable Round waiting;
+    private @Nullable ConnectionScope waiting;
 
     private long lastArrivals;
     private long arrivedBefore = Long.MAX_VALUE;
@@ -97,7 +97,7 @@ public final class CatchUp {
      * Waits until the session can unsubscribe without loss. The broker may discard the backlog of a filter at that
      * moment (MQTT 5.0 section 3.10.4). Call it once a round, when all new subscriptions are in place.
      */
-    void beforeUnsubscribe(Round round, Runnable done) {
+    void beforeUnsubscribe(ConnectionScope round, Runnable done) {
         pause.interrupted();
         quietSeconds = 0;
         probing = false;
@@ -114,7 +114,7 @@ public final class CatchUp {
     }
 
     /** The same for filters that the session's new ones may overlap. A slow link may not carry the doubled traffic. */
-    void beforeReplacing(Round round, TopicFilters earlier, Runnable done) {
+    void beforeReplacing(ConnectionScope round, TopicFilters earlier, Runnable done) {
         if (duplicates == null && fixedDelay == null && !subscription.source().isLocal()) {
             duplicates = new OverlapDuplicates(earlier, subscription.wanted().filter());
         }
@@ -125,14 +125,14 @@ public final class CatchUp {
         });
     }
 
-    private boolean hasNothingToLose(Round round) {
+    private boolean hasNothingToLose(ConnectionScope round) {
         boolean keepsBacklog = fixedDelay == null
                 ? context.store().keepsBacklog(subscription.source().server())
                 : fixedDelay.isZero();
         return keepsBacklog || !round.connack().sessionPresent();
     }
 
-    boolean isWaitingIn(Round round) {
+    boolean isWaitingIn(ConnectionScope round) {
         return round.equals(waiting);
     }
 
@@ -148,7 +148,7 @@ public final class CatchUp {
         }
     }
 
-    private void sampleEachSecond(Round round, Runnable done) {
+    private void sampleEachSecond(ConnectionScope round, Runnable done) {
         if (!context.move().awaited().isEmpty()) {
             restart();
         } else if (hasNothingToLose(round) || isOver(round.connection())) {
@@ -198,7 +198,7 @@ public final class CatchUp {
     }
 
     /** A probe is empty if the broker has all acknowledgements, and answers the pings without sending a message. */
-    private void probe(Round round, long arrivalsBefore, int pingsLeft) {
+    private void probe(ConnectionScope round, long arrivalsBefore, int pingsLeft) {
         if (intake.arrivals() != arrivalsBefore || !intake.isIdle()) {
             probing = false;
         } else if (pingsLeft == 0) {
@@ -215,7 +215,7 @@ public final class CatchUp {
         }
     }
 
-    private static void poll(Round round, Duration delay, BooleanSupplier condition, Runnable then) {
+    private static void poll(ConnectionScope round, Duration delay, BooleanSupplier condition, Runnable then) {
         if (condition.getAsBoolean()) {
             then.run();
             return;
@@ -381,7 +381,7 @@ public final class CatchUp {
      *
      * @param request sends a request, and runs its argument on success
      */
-    void afterUnsubscribe(Round round, Consumer<Runnable> request, Runnable done) {
+    void afterUnsubscribe(ConnectionScope round, Consumer<Runnable> request, Runnable done) {
         long sentAtNanos = loop.nanoTime();
         request.accept(() -> {
             long roundTripNanos = loop.nanoTime() - sentAtNanos;
@@ -389,7 +389,7 @@ public final class CatchUp {
         });
     }
 
-    private void confirmEmpty(Round round, Consumer<Runnable> request, long fastestNanos, Runnable done) {
+    private void confirmEmpty(ConnectionScope round, Consumer<Runnable> request, long fastestNanos, Runnable done) {
         long arrivalsBefore = intake.arrivals();
         boolean idleBefore = intake.isIdle();
         long sentAtNanos = loop.nanoTime();

@@ -41,8 +41,8 @@ final class EarlierFilters {
     }
 
     /** Call it only after the current filters are granted, or messages that match both would be missed. */
-    void remove(Round round) {
-        catchUp(round, true, () -> unsubscribe(round, filters, () -> store.confirmOnly(subscription)));
+    void remove(ConnectionScope scope) {
+        catchUp(scope, true, () -> unsubscribe(scope, filters, () -> store.confirmOnly(subscription)));
     }
 
     /**
@@ -50,9 +50,9 @@ final class EarlierFilters {
      *
      * @param replaced whether the session has new filters, which may overlap these
      */
-    void catchUp(Round round, boolean replaced, Runnable then) {
+    void catchUp(ConnectionScope scope, boolean replaced, Runnable then) {
         if (!filters.isEmpty() && !move.awaited().isEmpty()) {
-            round.schedule(POLL, () -> catchUp(round, replaced, then));
+            scope.schedule(POLL, () -> catchUp(scope, replaced, then));
             return;
         }
         List<String> wanted = filters.stream().filter(this::needsCatchUp).toList();
@@ -62,11 +62,11 @@ final class EarlierFilters {
         }
         List<String> others =
                 filters.stream().filter(filter -> !wanted.contains(filter)).toList();
-        unsubscribe(round, others, () -> {});
+        unsubscribe(scope, others, () -> {});
         if (replaced) {
-            catchUp.beforeReplacing(round, LocalSubscription.withoutShareGroup(wanted), then);
+            catchUp.beforeReplacing(scope, LocalSubscription.withoutShareGroup(wanted), then);
         } else {
-            catchUp.beforeUnsubscribe(round, then);
+            catchUp.beforeUnsubscribe(scope, then);
         }
     }
 
@@ -96,7 +96,7 @@ final class EarlierFilters {
                 .containsKey(filter);
     }
 
-    private void unsubscribe(Round round, List<String> due, Runnable done) {
+    private void unsubscribe(ConnectionScope scope, List<String> due, Runnable done) {
         if (due.isEmpty()) {
             done.run();
             return;
@@ -104,10 +104,10 @@ final class EarlierFilters {
         if (!store.callbacks().mayUnsubscribe()
                 || !move.awaited().isEmpty()
                 || !store.revoke(subscription.clientId(), due)) {
-            round.schedule(POLL, () -> unsubscribe(round, due, done));
+            scope.schedule(POLL, () -> unsubscribe(scope, due, done));
             return;
         }
-        round.connection().unsubscribe(due, round.<@Nullable RemoteException>onResponse(refusal -> {
+        scope.connection().unsubscribe(due, scope.<@Nullable RemoteException>onResponse(refusal -> {
             if (refusal == null) {
                 done.run();
             } else {

@@ -65,20 +65,20 @@ final class FilterSubscriber {
         checks = new GrantChecks(subscription, context.monitor());
     }
 
-    void begin(Round round) {
+    void begin(ConnectionScope scope) {
         if (subscription.shareGroup() != null
-                && round.isV5()
-                && !round.connack().features().sharedSubscriptions()) {
+                && scope.isV5()
+                && !scope.connack().features().sharedSubscriptions()) {
             // Some brokers would grant the filter and deliver nothing. Any earlier subscription stays in place.
             String problem = broker()
                     + " does not support shared subscriptions; set cluster.enabled = false or use a broker that does";
             log.error("{}: {}", subscription.bridge(), problem);
-            round.reportProblem(problem);
+            scope.reportProblem(problem);
             return;
         }
         EarlierFilters earlier = new EarlierFilters(
                 subscription, context, catchUp, context.store().begin(subscription));
-        if (subscription.needsIdentifiers() && !usesIdentifiers(round)) {
+        if (subscription.needsIdentifiers() && !usesIdentifiers(scope)) {
             log.warn(
                     "{}: {} does not support subscription identifiers; messages that match several of {} may be duplicated",
                     subscription.bridge(),
@@ -88,16 +88,16 @@ final class FilterSubscriber {
         List<TopicFilter> granted = grants.filters();
         // A filter that a new one overlaps needs an identifier, so it is requested again.
         boolean keep =
-                subscription.resubscribingReplays(round.connack().features().version()) && !usesIdentifiers(round);
+                subscription.resubscribingReplays(scope.connack().features().version()) && !usesIdentifiers(scope);
         List<TopicFilter> held = keep ? granted : List.of();
-        if (!round.isV5()
+        if (!scope.isV5()
                 && subscription.filters().stream()
                         .anyMatch(filter ->
                                 !held.contains(filter) && retainHandling(filter, granted) == SEND_NO_RETAINED)) {
-            context.retained().skipOn(round.connection());
+            context.retained().skipOn(scope.connection());
         }
         requests.begin(subscription.filters(), held);
-        requestNext(round, earlier, true);
+        requestNext(scope, earlier, true);
     }
 
     /** The wait before the earlier filters are unsubscribed. */
@@ -105,7 +105,7 @@ final class FilterSubscriber {
         return catchUp;
     }
 
-    /** Forgets the requests of a round that has ended. */
+    /** Forgets the requests of a scope that has ended. */
     void reset() {
         checks.resumeEnded();
         requests.clear();
@@ -128,104 +128,104 @@ final class FilterSubscriber {
     }
 
     /** Repeating a subscription replays retained messages without interrupting it. */
-    void requestRetained(Round round, RetainedReplay.Request request) {
+    void requestRetained(ConnectionScope scope, RetainedReplay.Request request) {
         Profile profile = subscription.source().profile();
-        requestRetained(round, request, profile != null && profile.isEmqx() ? 0 : MAX_MARKED_REPLAYS);
+        requestRetained(scope, request, profile != null && profile.isEmqx() ? 0 : MAX_MARKED_REPLAYS);
     }
 
     /**
      * EMQX cancels a replay whose copies are marked. If none arrives, the request is therefore repeated without the
      * mark. That would duplicate a message that was retained in the meantime, so the mark then gets another attempt.
      */
-    private void requestRetained(Round round, RetainedReplay.Request request, int markedAttempts) {
+    private void requestRetained(ConnectionScope scope, RetainedReplay.Request request, int markedAttempts) {
         List<TopicFilter> filters = requests.granted().stream()
                 .filter(context.retained().policy()::restores)
                 .toList();
         RetainedReplay replay =
-                new RetainedReplay(request, round.connection(), round.connack(), filters, markedAttempts > 0);
+                new RetainedReplay(request, scope.connection(), scope.connack(), filters, markedAttempts > 0);
         context.retained().replayBegins(replay);
         // A replay needs up to two requests per filter.
         Duration sent = paced(
-                round,
+                scope,
                 filters,
                 subscribeInterval().multipliedBy(2),
-                filter -> replay.subscribe(subscription, filter, identifier(round, filter)));
-        round.schedule(sent, () -> awaitSubacks(round, () -> !replay.isUnansweredOn(round.connection())));
+                filter -> replay.subscribe(subscription, filter, identifier(scope, filter)));
+        scope.schedule(sent, () -> awaitSubacks(scope, () -> !replay.isUnansweredOn(scope.connection())));
         awaitCopy(
-                round,
+                scope,
                 replay,
                 MAX_BACKLOG_POLLS,
-                () -> requestRetained(round, request, replay.hasSeenLiveRetained() ? markedAttempts - 1 : 0));
+                () -> requestRetained(scope, request, replay.hasSeenLiveRetained() ? markedAttempts - 1 : 0));
     }
 
     /** Copies may be queued behind a backlog, which ends with silence. Steady traffic never falls silent. */
-    private void awaitCopy(Round round, RetainedReplay replay, int pollsLeft, Runnable missing) {
+    private void awaitCopy(ConnectionScope scope, RetainedReplay replay, int pollsLeft, Runnable missing) {
         long before = intake.arrivals();
-        boolean answered = !replay.isUnansweredOn(round.connection());
+        boolean answered = !replay.isUnansweredOn(scope.connection());
         boolean wasIdle = intake.isIdle();
-        round.schedule(COPY_POLL, () -> {
-            if (!replay.mayBeCancelledOn(round.connection())) {
+        scope.schedule(COPY_POLL, () -> {
+            if (!replay.mayBeCancelledOn(scope.connection())) {
                 return;
             }
             boolean silent = intake.arrivals() == before;
             if (answered && (pollsLeft <= 0 || (silent && wasIdle))) {
                 missing.run();
             } else {
-                awaitCopy(round, replay, silent ? pollsLeft : pollsLeft - 1, missing);
+                awaitCopy(scope, replay, silent ? pollsLeft : pollsLeft - 1, missing);
             }
         });
     }
 
     /** @param changed whether the session has gained a filter or a connection since the last report */
-    private void requestNext(Round round, EarlierFilters earlier, boolean changed) {
+    private void requestNext(ConnectionScope scope, EarlierFilters earlier, boolean changed) {
         List<TopicFilter> filters = requests.next();
         if (filters.isEmpty()) {
-            allAnswered(round, earlier, changed);
+            allAnswered(scope, earlier, changed);
             return;
         }
         List<TopicFilter> granted = grants.filters();
         List<Boolean> results = new ArrayList<>();
         Duration sent = paced(
-                round,
+                scope,
                 filters,
                 subscribeInterval(),
-                filter -> send(round, filter, granted, suback -> {
+                filter -> send(scope, filter, granted, suback -> {
                     results.add(requests.answered(filter, suback));
-                    refusal().ifPresent(round::reportProblem);
+                    refusal().ifPresent(scope::reportProblem);
                     if (results.size() == filters.size()) {
-                        Runnable next = () -> requestNext(round, earlier, changed || results.contains(true));
+                        Runnable next = () -> requestNext(scope, earlier, changed || results.contains(true));
                         if (requests.hasNext()) {
-                            round.schedule(subscribeInterval(), next);
+                            scope.schedule(subscribeInterval(), next);
                         } else {
                             next.run();
                         }
                     }
                 }));
-        round.schedule(sent, () -> awaitSubacks(round, () -> results.size() == filters.size()));
+        scope.schedule(sent, () -> awaitSubacks(scope, () -> results.size() == filters.size()));
     }
 
-    private void send(Round round, TopicFilter filter, List<TopicFilter> granted, Consumer<Suback> handler) {
+    private void send(ConnectionScope scope, TopicFilter filter, List<TopicFilter> granted, Consumer<Suback> handler) {
         requests.sent(filter);
-        round.connection()
+        scope.connection()
                 .subscribe(
                         subscription.onWire(filter),
-                        identifier(round, filter),
+                        identifier(scope, filter),
                         subscription.source().subscribeQos(),
                         retainHandling(filter, granted),
-                        round.onResponse(handler));
+                        scope.onResponse(handler));
     }
 
-    private void allAnswered(Round round, EarlierFilters earlier, boolean changed) {
+    private void allAnswered(ConnectionScope scope, EarlierFilters earlier, boolean changed) {
         checks.resumeEnded();
         grants.add(requests.granted());
         requests.lowestQos().ifPresent(checks::subscribed);
         if (changed) {
-            context.retained().subscriptionsChanged(round.connack().sessionPresent());
+            context.retained().subscriptionsChanged(scope.connack().sessionPresent());
         }
         if (!requests.needsRetry()) {
             refusals.reset();
             retryAtNanos = null;
-            allGranted(round, earlier);
+            allGranted(scope, earlier);
             return;
         }
         long now = context.runtime().loop().nanoTime();
@@ -236,37 +236,37 @@ final class FilterSubscriber {
         Runnable retry = () -> {
             retryAtNanos = null;
             requests.retry();
-            requestNext(round, earlier, false);
+            requestNext(scope, earlier, false);
         };
-        refusal().ifPresentOrElse(refusal -> round.retry(refusal, delay, retry), () -> round.schedule(delay, retry));
+        refusal().ifPresentOrElse(refusal -> scope.retry(refusal, delay, retry), () -> scope.schedule(delay, retry));
     }
 
-    private void allGranted(Round round, EarlierFilters earlier) {
-        log.atLevel(round.hasProblem() ? Level.INFO : Level.DEBUG)
+    private void allGranted(ConnectionScope scope, EarlierFilters earlier) {
+        log.atLevel(scope.hasProblem() ? Level.INFO : Level.DEBUG)
                 .log(
                         "{}: subscribed to {}",
                         subscription.bridge(),
                         Printable.of(String.join(", ", subscription.subscribedFilters())));
-        context.dropWatch().subscribe(round.connection(), round.connack().sessionPresent());
+        context.dropWatch().subscribe(scope.connection(), scope.connack().sessionPresent());
         String group = subscription.shareGroup();
-        if (group != null && !round.isV5()) {
-            verifyShareGroup(round, group, earlier, intake.arrivals());
+        if (group != null && !scope.isV5()) {
+            verifyShareGroup(scope, group, earlier, intake.arrivals());
         } else {
-            round.reportSubscribed();
-            earlier.remove(round);
+            scope.reportSubscribed();
+            earlier.remove(scope);
         }
     }
 
     /** Earlier filters stay subscribed until a message has proved that the share group works. */
-    private void verifyShareGroup(Round round, String group, EarlierFilters earlier, long arrivalsBefore) {
-        Consumer<Boolean> result = round.onResponse(delivered -> {
+    private void verifyShareGroup(ConnectionScope scope, String group, EarlierFilters earlier, long arrivalsBefore) {
+        Consumer<Boolean> result = scope.onResponse(delivered -> {
             shareGroupVerified = delivered || (earlier.isEmpty() && intake.arrivals() > arrivalsBefore);
             checks.shareGroupVerified(shareGroupVerified);
-            round.reportSubscribed();
+            scope.reportSubscribed();
             if (shareGroupVerified) {
-                earlier.remove(round);
+                earlier.remove(scope);
             } else {
-                round.schedule(SHARE_PROBE_INTERVAL, () -> verifyShareGroup(round, group, earlier, arrivalsBefore));
+                scope.schedule(SHARE_PROBE_INTERVAL, () -> verifyShareGroup(scope, group, earlier, arrivalsBefore));
             }
         });
         if (shareGroupVerified) {
@@ -283,21 +283,21 @@ final class FilterSubscriber {
      * it if the client connects again, so only the keep-alive may end that wait. A ping response shows that the load is
      * over.
      */
-    private void awaitSubacks(Round round, BooleanSupplier complete) {
+    private void awaitSubacks(ConnectionScope scope, BooleanSupplier complete) {
         boolean mayBeLoading =
-                round.connack().sessionPresent() && round.connection().pingResponses() == 0;
-        round.schedule(SUBACK_TIMEOUT, () -> {
+                scope.connack().sessionPresent() && scope.connection().pingResponses() == 0;
+        scope.schedule(SUBACK_TIMEOUT, () -> {
             if (complete.getAsBoolean()) {
                 checks.resumeEnded();
                 return;
             }
-            if (round.connection().isReceiving()) {
-                awaitSubacks(round, complete);
+            if (scope.connection().isReceiving()) {
+                awaitSubacks(scope, complete);
             } else if (mayBeLoading && !subscription.source().keepalive().isZero()) {
                 checks.resumeIsSlow(SUBACK_TIMEOUT);
-                awaitSubacks(round, complete);
+                awaitSubacks(scope, complete);
             } else {
-                round.fail(new RemoteException(
+                scope.fail(new RemoteException(
                         Reason.TIMEOUT,
                         "timeout: no SUBACK from " + broker() + " within " + SUBACK_TIMEOUT.toSeconds() + " s"));
             }
@@ -306,10 +306,10 @@ final class FilterSubscriber {
 
     /** Returns the time that all requests take. */
     private static Duration paced(
-            Round round, List<TopicFilter> filters, Duration interval, Consumer<TopicFilter> request) {
+            ConnectionScope scope, List<TopicFilter> filters, Duration interval, Consumer<TopicFilter> request) {
         Duration delay = Duration.ZERO;
         for (TopicFilter filter : filters) {
-            round.schedule(delay, () -> request.accept(filter));
+            scope.schedule(delay, () -> request.accept(filter));
             delay = delay.plus(interval);
         }
         return delay;
@@ -321,12 +321,12 @@ final class FilterSubscriber {
         return profile == null ? Duration.ZERO : profile.subscribeInterval();
     }
 
-    private boolean usesIdentifiers(Round round) {
-        return subscription.needsIdentifiers() && round.connack().features().subscriptionIdentifiers();
+    private boolean usesIdentifiers(ConnectionScope scope) {
+        return subscription.needsIdentifiers() && scope.connack().features().subscriptionIdentifiers();
     }
 
-    private int identifier(Round round, TopicFilter filter) {
-        return usesIdentifiers(round) ? SubscriptionIdentifiers.of(filter) : 0;
+    private int identifier(ConnectionScope scope, TopicFilter filter) {
+        return usesIdentifiers(scope) ? SubscriptionIdentifiers.of(filter) : 0;
     }
 
     private int retainHandling(TopicFilter filter, List<TopicFilter> granted) {

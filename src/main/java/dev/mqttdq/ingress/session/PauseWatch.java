@@ -3,7 +3,7 @@ package dev.mqttdq.ingress.session;
 import static dev.mqttdq.ingress.session.BacklogDelivery.WINDOW;
 import static dev.mqttdq.ingress.session.BacklogDelivery.WINDOWED;
 
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -21,7 +21,7 @@ final class PauseWatch {
     /** Lets the wait end on a flapping link. */
     private static final int RECONNECTS_PER_WINDOW = 3;
 
-    private final EventLoop loop;
+    private final SerialLoop loop;
 
     /** The total arrivals at the ends of the last four intervals, oldest first. */
     private final long[] totals = new long[4];
@@ -36,7 +36,7 @@ final class PauseWatch {
     private int secondsSinceWindow = PAUSE_SECONDS;
 
     /** @param createdNanos the time of the edit, just before which the window may have been full */
-    PauseWatch(EventLoop loop, long createdNanos) {
+    PauseWatch(SerialLoop loop, long createdNanos) {
         this.loop = loop;
         windowAtNanos = createdNanos;
     }

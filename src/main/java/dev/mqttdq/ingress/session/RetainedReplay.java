@@ -2,7 +2,7 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
@@ -47,7 +47,7 @@ public final class RetainedReplay {
             }
 
             @Override
-            public boolean admit(BridgeMessage message, boolean copy) {
+            public boolean admit(ApplicationMessage message, boolean copy) {
                 return true;
             }
         };
@@ -56,7 +56,7 @@ public final class RetainedReplay {
         boolean restores(TopicFilter filter);
 
         /** Sees each message before it is stored. Returns false for a copy that is not needed. */
-        boolean admit(BridgeMessage message, boolean copy);
+        boolean admit(ApplicationMessage message, boolean copy);
     }
 
     /**
@@ -136,7 +136,7 @@ public final class RetainedReplay {
         return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
     }
 
-    /** The replay's round has ended, so it is not repeated. */
+    /** The replay's scope has ended, so it is not repeated. */
     void abandon() {
         awaitsCopy = false;
     }

@@ -51,14 +51,14 @@ final class SessionDrain {
         return catchUp;
     }
 
-    void begin(Round round) {
+    void begin(ConnectionScope scope) {
         if (!context.move().awaited().isEmpty()) {
-            round.schedule(POLL, () -> begin(round));
+            scope.schedule(POLL, () -> begin(scope));
         } else if (catchesUp && !divertsMessages()) {
             new EarlierFilters(subscription, context, catchUp, store.filters(subscription.clientId()))
-                    .catchUp(round, false, () -> leave(round));
+                    .catchUp(scope, false, () -> leave(scope));
         } else {
-            leave(round);
+            leave(scope);
         }
     }
 
@@ -67,27 +67,27 @@ final class SessionDrain {
         return context.primary() && store.sharesGroup(subscription);
     }
 
-    private void leave(Round round) {
+    private void leave(ConnectionScope scope) {
         catchesUp = false;
         store.leaving(subscription);
         // Only a session that relies on its stored grants has to wait for the disk.
         if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))
-                || !subscription.resubscribingReplays(round.connack().features().version())) {
-            catchUp.afterUnsubscribe(round, answered -> unsubscribe(round, answered), onDrained);
+                || !subscription.resubscribingReplays(scope.connack().features().version())) {
+            catchUp.afterUnsubscribe(scope, answered -> unsubscribe(scope, answered), onDrained);
         } else {
-            round.retry(UNSAVED, BackOff.STEADY, () -> leave(round));
+            scope.retry(UNSAVED, BackOff.STEADY, () -> leave(scope));
         }
     }
 
-    private void unsubscribe(Round round, Runnable answered) {
+    private void unsubscribe(ConnectionScope scope, Runnable answered) {
         List<String> filters = Stream.concat(
                         subscription.subscribedFilters().stream(), store.earlierFilters(subscription).stream())
                 .toList();
-        round.connection().unsubscribe(filters, round.<@Nullable RemoteException>onResponse(refusal -> {
+        scope.connection().unsubscribe(filters, scope.<@Nullable RemoteException>onResponse(refusal -> {
             if (refusal != null) {
                 String problem =
                         subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
-                round.retry(problem, BackOff.STEADY, () -> leave(round));
+                scope.retry(problem, BackOff.STEADY, () -> leave(scope));
                 return;
             }
             answered.run();

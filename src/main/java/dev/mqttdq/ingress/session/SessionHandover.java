@@ -4,7 +4,7 @@ import dev.mqttdq.config.NameChange;
 import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionOwners;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.status.WarningKind;
@@ -56,7 +56,7 @@ public final class SessionHandover {
 
     private final LocalSubscription subscription;
     private final Deque<LocalSubscription> oldSessions = new ArrayDeque<>();
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final SessionContext context;
     private final Intake intake;
     private final Intakes previousIntakes;

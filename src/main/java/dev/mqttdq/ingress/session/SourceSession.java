@@ -6,8 +6,8 @@ import dev.mqttdq.ingress.session.monitor.ResumedBacklog;
 import dev.mqttdq.ingress.session.stored.Grants;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Belongs to the loop; any thread may call {@link #state}.
  */
-public final class SourceSession implements ConnectionListener<SubscribingConnection>, Round.Listener {
+public final class SourceSession implements ConnectionListener<SubscribingConnection>, ConnectionScope.Listener {
 
     private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
 
@@ -44,7 +44,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final LocalSubscription subscription;
     private final SessionContext context;
     private final Intake intake;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final StoredSessionMember membership;
     private final Grants grants;
     private final FilterSubscriber subscriber;
@@ -63,7 +63,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private long arrivalsAtEarlierCheck;
 
     /** Null while disconnected. */
-    private @Nullable Round round;
+    private @Nullable ConnectionScope scope;
 
     private volatile IngressState state = IngressState.INITIAL;
 
@@ -128,7 +128,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** A subscriber cannot see the broker's queue, so it goes by the rate of arrivals. */
     private boolean hasBacklogAtBroker() {
-        return round != null && intake.arrivals() - arrivalsAtEarlierCheck >= BACKLOG_ARRIVALS;
+        return scope != null && intake.arrivals() - arrivalsAtEarlierCheck >= BACKLOG_ARRIVALS;
     }
 
     IngressState state() {
@@ -160,7 +160,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Null while disconnected. */
     public @Nullable SubscribingConnection connection() {
-        return round == null ? null : round.connection();
+        return scope == null ? null : scope.connection();
     }
 
     void start() {
@@ -231,8 +231,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Ends the wait of {@link #retire}, because the instance is shutting down. */
     void skipCatchUp() {
-        if (drain.skipCatchUp() && round != null) {
-            beginRound(round.connection(), round.connack());
+        if (drain.skipCatchUp() && scope != null) {
+            beginRound(scope.connection(), scope.connack());
         }
     }
 
@@ -243,8 +243,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Whether it is connected, and keeps an old subscription for its backlog. */
     boolean isCatchingUp() {
-        return round != null
-                && (subscriber.catchUp().isWaitingIn(round) || drain.catchUp().isWaitingIn(round));
+        return scope != null
+                && (subscriber.catchUp().isWaitingIn(scope) || drain.catchUp().isWaitingIn(scope));
     }
 
     /** Disconnects until the next {@link #start}. */
@@ -257,9 +257,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         if (phase == SessionPhase.ACTIVE) {
             transitionTo(SessionPhase.DRAINING);
             stopDropWatch();
-            publishState(state.connected(), false, round == null ? state.problem() : null);
-            if (round != null) {
-                beginRound(round.connection(), round.connack());
+            publishState(state.connected(), false, scope == null ? state.problem() : null);
+            if (scope != null) {
+                beginRound(scope.connection(), scope.connack());
             }
         }
     }
@@ -273,8 +273,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
         transitionTo(SessionPhase.ACTIVE);
         publishState(state.connected(), false, null);
-        if (round != null) {
-            beginRound(round.connection(), round.connack());
+        if (scope != null) {
+            beginRound(scope.connection(), scope.connack());
         } else if (started) {
             connect();
         }
@@ -356,8 +356,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private void beginRound(SubscribingConnection connection, Connack connack) {
         endRound();
-        Round next = new Round(subscription.bridge(), loop, connection, connack, this);
-        round = next;
+        ConnectionScope next = new ConnectionScope(subscription.bridge(), loop, connection, connack, this);
+        scope = next;
         switch (phase) {
             case ACTIVE -> subscriber.begin(next);
             case DRAINING -> drain.begin(next);
@@ -366,9 +366,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     }
 
     private void endRound() {
-        if (round != null) {
-            round.cancel();
-            round = null;
+        if (scope != null) {
+            scope.cancel();
+            scope = null;
         }
         subscriber.reset();
     }
@@ -379,7 +379,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     }
 
     private void publishState(boolean connected, boolean isSubscribed, @Nullable String problem) {
-        if (isSubscribed && (round == null || phase != SessionPhase.ACTIVE)) {
+        if (isSubscribed && (scope == null || phase != SessionPhase.ACTIVE)) {
             throw new IllegalStateException("bug: a session that is disconnected or draining reports a subscription");
         }
         state = new IngressState(connected, isSubscribed, problem, phase.presence());
@@ -390,8 +390,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Does nothing unless the session is connected and active. */
     public void requestRetained(RetainedReplay.Request request) {
-        if (round != null && phase == SessionPhase.ACTIVE) {
-            subscriber.requestRetained(round, request);
+        if (scope != null && phase == SessionPhase.ACTIVE) {
+            subscriber.requestRetained(scope, request);
         }
     }
 
@@ -411,11 +411,11 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Updates the warnings. Call it once a second. */
     public void check() {
         pace.observe(state.subscribed());
-        if (round != null) {
+        if (scope != null) {
             arrivalsAtEarlierCheck = arrivalsAtLastCheck;
             arrivalsAtLastCheck = intake.arrivals();
         }
-        if (round != null && !subscription.source().isLocal()) {
+        if (scope != null && !subscription.source().isLocal()) {
             context.store()
                     .recordConnectionLimit(
                             subscription, context.runtime().network().allowsOneConnection(subscription.source()));
@@ -426,9 +426,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
         if (context.primary()) {
             checks.clientIdConflict(supervisor.clientIdConflict());
-            checks.blockedBy(round == null ? List.of() : round.connection().blockedBy());
+            checks.blockedBy(scope == null ? List.of() : scope.connection().blockedBy());
         }
-        if (round != null && context.primary()) {
+        if (scope != null && context.primary()) {
             context.dropWatch().check(intake.arrivals());
         }
         // With continuing traffic, an overflow has just changed the counter.

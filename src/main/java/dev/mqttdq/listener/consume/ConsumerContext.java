@@ -1,6 +1,6 @@
 package dev.mqttdq.listener.consume;
 
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.TaskLoop;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 public record ConsumerContext(
         QueueSubscriptions subscriptions,
-        Supplier<Access> access,
+        Supplier<AccessControl> access,
         UnsentBytes unsent,
         ClientReports reports,
         TaskLoop loop,

@@ -1,7 +1,7 @@
 package dev.mqttdq.listener.consume;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
@@ -202,7 +202,7 @@ public final class QueueSubscription implements Subscriber {
                 && delivery.message()
                         .properties()
                         .userProperties()
-                        .contains(new UserProperty(BridgeMessage.PUBLISHER, clientId()))) {
+                        .contains(new UserProperty(ApplicationMessage.PUBLISHER, clientId()))) {
             return OfferResult.OWN_MESSAGE;
         }
         return window.send(this, matching, delivery, onCapacity);
@@ -252,10 +252,10 @@ public final class QueueSubscription implements Subscriber {
      * which a queue never delivers (3.3.1.3).
      */
     static OutboundPublish publish(Delivery delivery, QueueTopic subscribed, Options options) {
-        BridgeMessage message = delivery.message();
+        ApplicationMessage message = delivery.message();
         String topic = delivery.form() == TopicForm.QUEUE ? subscribed.matching(message.topic()) : message.topic();
         List<UserProperty> properties = new ArrayList<>(message.properties().userProperties());
-        properties.removeIf(property -> property.key().equals(BridgeMessage.PUBLISHER));
+        properties.removeIf(property -> property.key().equals(ApplicationMessage.PUBLISHER));
         if (delivery.id() != null) {
             properties.add(new UserProperty(ID, delivery.id()));
         }

@@ -3,7 +3,7 @@ package dev.mqttdq.listener.publish;
 import dev.mqttdq.ingress.direct.BatchResult;
 import dev.mqttdq.ingress.direct.PublishTarget;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -53,7 +53,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final SupervisedConnection supervisor;
     private final BooleanSupplier isCurrent;
     private final boolean toPeer;

@@ -1,7 +1,7 @@
 package dev.mqttdq.mqtt.client;
 
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import java.time.InstantSource;
 
 /**
@@ -10,22 +10,22 @@ import java.time.InstantSource;
  * @param loop owns their state
  * @param network serves their connections
  * @param lease must be held to connect
- * @param systemClock for times that other machines see; unlike {@code wallClock}, it follows the steps of the system
+ * @param systemClock for times that other machines see; unlike {@code messageClock}, it follows the steps of the system
  *     clock
  */
 public record ClientRuntime(
-        EventLoop loop, Network network, InstantSource wallClock, Lease lease, InstantSource systemClock) {
+        SerialLoop loop, Network network, InstantSource messageClock, Lease lease, InstantSource systemClock) {
 
-    public ClientRuntime(EventLoop loop, Network network, InstantSource wallClock, Lease lease) {
-        this(loop, network, wallClock, lease, wallClock);
+    public ClientRuntime(SerialLoop loop, Network network, InstantSource messageClock, Lease lease) {
+        this(loop, network, messageClock, lease, messageClock);
     }
 
-    public ClientRuntime(EventLoop loop, Network network, InstantSource wallClock) {
-        this(loop, network, wallClock, Lease.PERMANENT);
+    public ClientRuntime(SerialLoop loop, Network network, InstantSource messageClock) {
+        this(loop, network, messageClock, Lease.PERMANENT);
     }
 
-    /** The same, with a {@linkplain EventLoop#child child} of its loop. */
+    /** The same, with a {@linkplain SerialLoop#child child} of its loop. */
     public ClientRuntime withChildLoop() {
-        return new ClientRuntime(loop.child(), network, wallClock, lease, systemClock);
+        return new ClientRuntime(loop.child(), network, messageClock, lease, systemClock);
     }
 }

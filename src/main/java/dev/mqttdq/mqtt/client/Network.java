@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -130,9 +131,8 @@ public final class Network implements AutoCloseable {
     }
 
     /** A loop for the source session of a bridge. */
-    public dev.mqttdq.loop.EventLoop ingressLoop(String bridge, LongSupplier nanoTime) {
-        return new dev.mqttdq.loop.EventLoop(
-                platform.nextIngressThread(), "bridge", bridge, "ingress", nanoTime, platform.waiter());
+    public SerialLoop ingressLoop(String bridge, LongSupplier nanoTime) {
+        return new SerialLoop(platform.nextIngressThread(), "bridge", bridge, "ingress", nanoTime, platform.waiter());
     }
 
     /** The I/O threads, round-robin. */
@@ -155,13 +155,13 @@ public final class Network implements AutoCloseable {
          * A loop on this thread, whose log lines carry the bridge's name; its tasks must be short, because others share
          * the thread.
          */
-        public dev.mqttdq.loop.EventLoop loopOfBridge(String bridge, String role, LongSupplier nanoTime) {
-            return new dev.mqttdq.loop.EventLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
+        public SerialLoop loopOfBridge(String bridge, String role, LongSupplier nanoTime) {
+            return new SerialLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
         }
 
         /** The same for a message queue. */
-        public dev.mqttdq.loop.EventLoop loopOfQueue(String queue, String role, LongSupplier nanoTime) {
-            return new dev.mqttdq.loop.EventLoop(thread, "queue", queue, role, nanoTime, platform.waiter());
+        public SerialLoop loopOfQueue(String queue, String role, LongSupplier nanoTime) {
+            return new SerialLoop(thread, "queue", queue, role, nanoTime, platform.waiter());
         }
 
         long nanoTime() {

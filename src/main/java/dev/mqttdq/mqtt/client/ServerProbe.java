@@ -1,8 +1,8 @@
 package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -27,7 +27,7 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
     /** The interval doubles up to about an hour, because a broker without MQTT 5 may be behind a metered link. */
     private static final int MQTT5_DOUBLINGS = 6;
 
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final IoThread ioThread;
     private final ConnectionSettings settings;
     private final IntFunction<Duration> intervalByAttempts;
@@ -42,7 +42,7 @@ final class ServerProbe implements ConnectionListener<BrokerConnection> {
      * @param available runs after each successful check, until {@link #stop}
      */
     ServerProbe(
-            EventLoop loop,
+            SerialLoop loop,
             IoThread ioThread,
             ConnectionSettings inUse,
             IntFunction<Duration> intervalByAttempts,

@@ -3,8 +3,8 @@ package dev.mqttdq.mqtt.client;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.client.Network.IoThread;
@@ -16,13 +16,13 @@ import java.util.function.IntFunction;
 /** Starts the {@link ServerProbe}s that one open connection needs. Belongs to the loop of the connection's user. */
 final class ServerProbes {
 
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final IoThread ioThread;
     private final ConnectionLog changes;
     private final Lease lease;
     private final List<ServerProbe> probes = new ArrayList<>();
 
-    ServerProbes(EventLoop loop, IoThread ioThread, ConnectionLog changes, Lease lease) {
+    ServerProbes(SerialLoop loop, IoThread ioThread, ConnectionLog changes, Lease lease) {
         this.loop = loop;
         this.ioThread = ioThread;
         this.changes = changes;

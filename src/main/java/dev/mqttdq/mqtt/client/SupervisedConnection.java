@@ -3,8 +3,8 @@ package dev.mqttdq.mqtt.client;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.Lease;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionOptions;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a connection to a broker, with a new {@link MqttConnection} for each attempt. Late events of a discarded
  * connection are ignored. Each attempt waits until it has no {@link ConnectDelay}.
  *
- * <p>Belongs to one {@link EventLoop}, on which its listener runs. Any thread may call {@link #budgetWait} and
+ * <p>Belongs to one {@link SerialLoop}, on which its listener runs. Any thread may call {@link #budgetWait} and
  * {@link #untilNextAttempt}.
  */
 public final class SupervisedConnection {
@@ -72,7 +72,7 @@ public final class SupervisedConnection {
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
     private final ConnectionLog connectionLog;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final IoThread ioThread;
 
     private final Supplier<ConnectionSettings> settings;
@@ -128,7 +128,7 @@ public final class SupervisedConnection {
 
     private SupervisedConnection(
             ConnectionLog connectionLog,
-            EventLoop loop,
+            SerialLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
             BackOff backOff,
@@ -145,7 +145,7 @@ public final class SupervisedConnection {
     /** Creates a connection that only publishes. The settings are read before each attempt. */
     public static SupervisedConnection publishing(
             ConnectionLog connectionLog,
-            EventLoop loop,
+            SerialLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
             BackOff backOff,
@@ -161,7 +161,7 @@ public final class SupervisedConnection {
      */
     public static SupervisedConnection subscribing(
             ConnectionLog connectionLog,
-            EventLoop loop,
+            SerialLoop loop,
             IoThread ioThread,
             Supplier<ConnectionSettings> settings,
             @Nullable SessionMember member,

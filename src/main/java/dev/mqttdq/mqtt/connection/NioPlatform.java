@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt.connection;
 
 import dev.mqttdq.loop.LoopGroup;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.Platform;
 import io.netty.bootstrap.Bootstrap;
@@ -52,8 +53,8 @@ public final class NioPlatform implements Platform {
     }
 
     @Override
-    public dev.mqttdq.loop.EventLoop dedicatedLoop(String name, LongSupplier nanoTime) {
-        return new dev.mqttdq.loop.EventLoop(name, nanoTime);
+    public SerialLoop dedicatedLoop(String name, LongSupplier nanoTime) {
+        return new SerialLoop(name, nanoTime);
     }
 
     @Override

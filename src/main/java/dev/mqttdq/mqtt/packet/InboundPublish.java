@@ -1,6 +1,6 @@
 package dev.mqttdq.mqtt.packet;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -38,8 +38,8 @@ public record InboundPublish(
     public record Skipped(Defect defect, long packetBytes) {}
 
     /** @param arrivedAtMillis by the wall clock, in milliseconds since the epoch */
-    public BridgeMessage message(long arrivedAtMillis) {
-        return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties);
+    public ApplicationMessage message(long arrivedAtMillis) {
+        return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, properties);
     }
 
     /** Returns a checksum of the topic and the payload, to recognize a duplicate. */

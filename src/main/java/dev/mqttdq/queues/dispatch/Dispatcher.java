@@ -3,7 +3,7 @@ package dev.mqttdq.queues.dispatch;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.loop.TaskLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.response.queue.DeliveryView;
@@ -88,11 +88,11 @@ public final class Dispatcher {
      */
     public record Context(
             TaskLoop loop,
-            InstantSource wallClock,
+            InstantSource messageClock,
             RandomGenerator random,
             BiConsumer<DeadLetter, Runnable> deadLetters,
             String queueId,
-            SentMark sent) {}
+            DispatchCheckpoint sent) {}
 
     public Dispatcher(MessageQueueSettings settings, PartitionQueue store, Context context, Counters counters) {
         this.settings = settings;
@@ -385,7 +385,7 @@ public final class Dispatcher {
             batch.forEach(stored -> store.release(stored.offset()));
             return;
         }
-        context.sent().advance(batch, context.wallClock().millis());
+        context.sent().advance(batch, context.messageClock().millis());
         batch.forEach(this::dispatch);
         proceed();
     }
@@ -395,8 +395,9 @@ public final class Dispatcher {
         if (redelivery.finishIfDone(state, "max_deliveries was lowered")) {
             return;
         }
-        InstantSource clock = context.wallClock();
-        Optional<BridgeMessage> message = stored.message().correctedBy(clock).unexpired(clock.millis());
+        InstantSource clock = context.messageClock();
+        Optional<ApplicationMessage> message =
+                stored.message().correctedBy(clock).unexpired(clock.millis());
         if (message.isPresent()) {
             offer(state, messageId(stored), message.get());
         } else if (stored.message().isExpiredByClockStep(clock)) {
@@ -407,7 +408,7 @@ public final class Dispatcher {
     }
 
     /** Offers a message to each suitable consumer with room, until one accepts it. */
-    private void offer(DeliveryState state, String id, BridgeMessage message) {
+    private void offer(DeliveryState state, String id, ApplicationMessage message) {
         Consumer consumer;
         while ((consumer = consumers.next(state.group, state.suitable())) != null) {
             if (state.attempts > 0 && consumer.hasWaitingCopyOf(state)) {
@@ -444,7 +445,7 @@ public final class Dispatcher {
         redelivery.notAccepted(state);
     }
 
-    private OfferResult offerTo(Consumer consumer, DeliveryState state, String id, BridgeMessage message) {
+    private OfferResult offerTo(Consumer consumer, DeliveryState state, String id, ApplicationMessage message) {
         Consumer.Sent sent = consumer.nextDelivery(state, loop.nanoTime());
         Delivery delivery = new Delivery(
                 state.offset,

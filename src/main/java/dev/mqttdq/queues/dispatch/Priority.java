@@ -4,13 +4,13 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.key.KeyEvaluationException;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.key.Publisher;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A message's priority from 0 to 9; 0 if the expression yields no such number. */
-public record Priority(KeyExpression expression, Publisher publisher) implements ToIntFunction<BridgeMessage> {
+public record Priority(KeyExpression expression, Publisher publisher) implements ToIntFunction<ApplicationMessage> {
 
     private static final Pattern DIGIT = Pattern.compile("[0-9]");
 
@@ -21,7 +21,7 @@ public record Priority(KeyExpression expression, Publisher publisher) implements
     }
 
     @Override
-    public int applyAsInt(BridgeMessage message) {
+    public int applyAsInt(ApplicationMessage message) {
         try {
             String value = expression.evaluate(message, publisher, "");
             return DIGIT.matcher(value).matches() ? Integer.parseInt(value) : 0;

@@ -2,7 +2,7 @@ package dev.mqttdq.queues.dispatch;
 
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -132,7 +132,7 @@ public interface QueueSubscriptions {
             long offset,
             @Nullable String id,
             TopicForm form,
-            BridgeMessage message,
+            ApplicationMessage message,
             int attempt,
             IntConsumer onResponse) {
 

@@ -441,7 +441,11 @@ final class Redelivery {
     void deadLetter(StoredMessage stored, DropReason reason, int failures, String detail) {
         long offset = stored.offset();
         DeadLetter letter = new DeadLetter(
-                stored.message(), reason, failures, detail, context.wallClock().millis());
+                stored.message(),
+                reason,
+                failures,
+                detail,
+                context.messageClock().millis());
         context.deadLetters().accept(letter, () -> loop.execute(() -> settle(offset, Settlement.dropped(reason))));
     }
 

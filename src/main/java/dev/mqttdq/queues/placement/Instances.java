@@ -4,7 +4,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicHash;
 import java.util.Collections;
 import java.util.Comparator;
@@ -111,7 +111,7 @@ public interface Instances {
     CompletableFuture<Boolean> createIfMissing(MessageQueueSettings settings);
 
     /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
-    CompletableFuture<Boolean> putAll(String queue, List<BridgeMessage> messages);
+    CompletableFuture<Boolean> putAll(String queue, List<ApplicationMessage> messages);
 
     /** Where a queue stores dead letters from another instance. */
     enum Destination {

@@ -4,8 +4,8 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
@@ -50,7 +50,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     private final ServerAddress peer;
     private final Relays relays;
     private final BackOff backOff;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final SupervisedConnection supervisor;
     private final ReceiveBudget held = new ReceiveBudget(() -> HELD_BYTES);
     private final Deque<Buffered> buffered = new ArrayDeque<>();
@@ -68,7 +68,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     /** A consumer's subscription and limits. */
     public record RelayedConsumer(QueueTopic topic, Subscriber consumer, Capacity capacity) {}
 
-    private record Buffered(SubscribingConnection from, int packetId, BridgeMessage message) {}
+    private record Buffered(SubscribingConnection from, int packetId, ApplicationMessage message) {}
 
     /** Connects with a user name that is unique at the peer. */
     Relay(

@@ -1,7 +1,7 @@
 package dev.mqttdq.store.catalog;
 
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.ClockSetbacks.Setback;
 import dev.mqttdq.version.BuildInfo;
@@ -47,7 +47,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     /** Each save writes about 50 KB to the device. */
     private static final long SAVE_INTERVAL_MILLIS = Duration.ofHours(1).toMillis();
 
-    private final InstantSource wallClock;
+    private final InstantSource messageClock;
     private final LongSupplier nanoTime;
     private final @Nullable Catalog catalog;
     private final long buildMillis;
@@ -72,12 +72,12 @@ public final class MessageClock implements AgeClock, AutoCloseable {
      */
     private record Alignment(long skew, long offset, StampCorrections corrections, StampCorrections downtimes) {}
 
-    public MessageClock(InstantSource wallClock, LongSupplier nanoTime, Catalog catalog) {
-        this(wallClock, nanoTime, catalog, BuildInfo.TIME);
+    public MessageClock(InstantSource messageClock, LongSupplier nanoTime, Catalog catalog) {
+        this(messageClock, nanoTime, catalog, BuildInfo.TIME);
     }
 
-    public MessageClock(InstantSource wallClock, LongSupplier nanoTime, Catalog catalog, Instant buildTime) {
-        this.wallClock = wallClock;
+    public MessageClock(InstantSource messageClock, LongSupplier nanoTime, Catalog catalog, Instant buildTime) {
+        this.messageClock = messageClock;
         this.nanoTime = nanoTime;
         this.catalog = catalog;
         buildMillis = buildTime.toEpochMilli();
@@ -90,7 +90,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
                 value(catalog, stored, "downtimes", corrections.onlyForward().format(), StampCorrections::parse);
         alignment = new Alignment(measureSkew(), offset, corrections, downtimes);
 
-        long wall = wallClock.millis();
+        long wall = messageClock.millis();
         boolean hadSetbacks = false;
         behind = wall < buildMillis;
         if (stored.containsKey("reached")) {
@@ -139,9 +139,9 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     }
 
     /** The plain wall clock. Instances that share messages need one time base, so none can compensate its own steps. */
-    public MessageClock(InstantSource wallClock) {
-        this.wallClock = wallClock;
-        nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(wallClock.millis());
+    public MessageClock(InstantSource messageClock) {
+        this.messageClock = messageClock;
+        nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(messageClock.millis());
         catalog = null;
         buildMillis = 0;
         setbacks = new ClockSetbacks();
@@ -187,7 +187,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     public long millis() {
         while (true) {
             Alignment current = alignment;
-            long wall = wallClock.millis();
+            long wall = messageClock.millis();
             if (Math.abs(wall - monotonicMillis() - current.skew()) < STEP_MILLIS) {
                 return wall + current.offset();
             }
@@ -213,8 +213,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     }
 
     /** Converts a stored message for a store that uses the plain wall clock. It keeps its proven age. */
-    public BridgeMessage inWallTime(BridgeMessage message) {
-        BridgeMessage corrected = message.correctedBy(this);
+    public ApplicationMessage inWallTime(ApplicationMessage message) {
+        ApplicationMessage corrected = message.correctedBy(this);
         return corrected.withArrival(corrected.arrivedAtMillis() - alignment.offset());
     }
 
@@ -245,7 +245,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     }
 
     private StampCorrections correctionsAfterStep(Alignment before, long offset) {
-        long wall = wallClock.millis();
+        long wall = messageClock.millis();
         if (wall < buildMillis) {
             if (!behind) {
                 setbacks.add(wall + offset, before.offset());
@@ -268,7 +268,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private long measureSkew() {
         while (true) {
             long before = monotonicMillis();
-            long wall = wallClock.millis();
+            long wall = messageClock.millis();
             if (monotonicMillis() - before < STEP_MILLIS / 10) {
                 return wall - before;
             }

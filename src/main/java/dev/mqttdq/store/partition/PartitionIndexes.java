@@ -1,7 +1,7 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.message.AgeClock;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
@@ -204,7 +204,7 @@ final class PartitionIndexes {
         if (!built) {
             return;
         }
-        BridgeMessage message = append.message();
+        ApplicationMessage message = append.message();
         if (tagger == null) {
             addExpiry(offset, message.arrivedAtMillis(), message.properties().messageExpiry());
         } else {
@@ -396,7 +396,7 @@ final class PartitionIndexes {
             });
         }
 
-        MessageTag tag(BridgeMessage message, @Nullable String ownKey, long offset, int bytes) {
+        MessageTag tag(ApplicationMessage message, @Nullable String ownKey, long offset, int bytes) {
             String key = ownKey;
             boolean resent = false;
             if (rules.use() == Use.LATEST_OF_BRIDGE) {
@@ -404,7 +404,7 @@ final class PartitionIndexes {
                 key = isCopy ? null : message.topic();
                 resent = Append.RESENT.equals(StreamKeys.withoutStream(ownKey));
             }
-            ToIntFunction<BridgeMessage> priority = rules.priority();
+            ToIntFunction<ApplicationMessage> priority = rules.priority();
             return new MessageTag(
                     offset,
                     bytes,

@@ -1,6 +1,6 @@
 package dev.mqttdq.store.record;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -62,7 +62,7 @@ public final class RecordCodec {
     private RecordCodec() {}
 
     /** Writes the message; the target must have room for its {@link RecordSize#bound}. */
-    public static void encode(BridgeMessage message, @Nullable String key, ByteBuffer target) {
+    public static void encode(ApplicationMessage message, @Nullable String key, ByteBuffer target) {
         MessageProperties properties = message.properties();
         int flags = message.qos().value()
                 | (message.retain() ? RETAIN : 0)
@@ -143,7 +143,7 @@ public final class RecordCodec {
             Qos qos = Qos.of(flags & QOS_MASK);
             boolean retain = (flags & RETAIN) != 0;
             return new StoredMessage(
-                    offset, new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties), key);
+                    offset, new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, properties), key);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, "a record of " + length + " bytes cannot be decoded", e);

@@ -85,7 +85,7 @@ class StatusRulesTest {
                                                     : errors.remote())))
                             .toList(),
                     LossReport.NONE,
-                    Outlook.UNKNOWN,
+                    BacklogForecast.UNKNOWN,
                     local,
                     errors.local(),
                     stalled,

@@ -16,26 +16,26 @@ class TrendTest {
 
     @Test
     void reportsWhenTheStatusLastChanged() {
-        look(0, waits(0, 0, true));
-        look(60, waits(100, 10, false));
+        sample(0, waits(0, 0, true));
+        sample(60, waits(100, 10, false));
 
-        assertThat(look(90, waits(200, 20, false)).outlook().since()).isEqualTo(NIGHT.plusSeconds(60));
-        assertThat(look(99, waits(200, 20, true)).outlook().since()).isEqualTo(NIGHT.plusSeconds(99));
+        assertThat(sample(90, waits(200, 20, false)).outlook().since()).isEqualTo(NIGHT.plusSeconds(60));
+        assertThat(sample(99, waits(200, 20, true)).outlook().since()).isEqualTo(NIGHT.plusSeconds(99));
     }
 
     @Test
     void estimatesWhenTheFullestPartitionReachesItsLimit() {
-        look(0, waits(100, 100, false));
+        sample(0, waits(100, 100, false));
 
         // 100 of 1,000 bytes a minute, and 800 are left.
-        assertThat(look(60, waits(200, 200, false)).outlook().fullAt()).isEqualTo(NIGHT.plusSeconds(60 + 480));
+        assertThat(sample(60, waits(200, 200, false)).outlook().fullAt()).isEqualTo(NIGHT.plusSeconds(60 + 480));
     }
 
     @Test
     void estimatesWhenTheVolumeIsFullIfThatIsSooner() {
-        trend.look(waits(100, 100, false), 3_000, NIGHT);
+        trend.sample(waits(100, 100, false), 3_000, NIGHT);
 
-        BridgeSnapshot outlook = trend.look(waits(200, 200, false), 2_000, NIGHT.plusSeconds(60));
+        BridgeSnapshot outlook = trend.sample(waits(200, 200, false), 2_000, NIGHT.plusSeconds(60));
 
         assertThat(outlook.outlook().fullAt()).isEqualTo(NIGHT.plusSeconds(60 + 120));
         assertThat(outlook.outlook().freeBytes()).isEqualTo(2_000);
@@ -43,9 +43,9 @@ class TrendTest {
 
     @Test
     void estimatesWhenTheBacklogIsDelivered() {
-        look(0, waits(1_000, 900, true));
+        sample(0, waits(1_000, 900, true));
 
-        BridgeSnapshot outlook = look(60, waits(900, 900, true));
+        BridgeSnapshot outlook = sample(60, waits(900, 900, true));
 
         assertThat(outlook.outlook().drainedAt()).isEqualTo(NIGHT.plusSeconds(60 + 540));
         assertThat(outlook.outlook().fullAt()).isNull();
@@ -53,20 +53,20 @@ class TrendTest {
 
     @Test
     void countersThatDisagreeYieldNoEstimate() {
-        look(0, waits(-5, 900, true));
+        sample(0, waits(-5, 900, true));
 
-        assertThat(look(60, waits(-5, 900, true)).outlook().drainedAt()).isNull();
+        assertThat(sample(60, waits(-5, 900, true)).outlook().drainedAt()).isNull();
     }
 
     @Test
     void estimatesNothingFromOneSampleOrFromSamplesBeforeAnOutage() {
-        assertThat(look(0, waits(10, 0, true)).outlook().fullAt()).isNull();
-        assertThat(look(60, waits(900, 900, false)).outlook().fullAt()).isNull();
-        assertThat(look(65, waits(950, 950, false)).outlook().fullAt()).isNull();
+        assertThat(sample(0, waits(10, 0, true)).outlook().fullAt()).isNull();
+        assertThat(sample(60, waits(900, 900, false)).outlook().fullAt()).isNull();
+        assertThat(sample(65, waits(950, 950, false)).outlook().fullAt()).isNull();
     }
 
-    private BridgeSnapshot look(long seconds, BridgeSnapshot bridge) {
-        return trend.look(bridge, 0, NIGHT.plusSeconds(seconds));
+    private BridgeSnapshot sample(long seconds, BridgeSnapshot bridge) {
+        return trend.sample(bridge, 0, NIGHT.plusSeconds(seconds));
     }
 
     private static BridgeSnapshot waits(long messages, long bytes, boolean connected) {

@@ -6,12 +6,12 @@ import static dev.mqttdq.bridge.BridgeSnapshotBuilder.connectorRow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.MessageCounts;
-import dev.mqttdq.bridge.status.Outlook;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
@@ -81,7 +81,7 @@ class NodeCodecTest {
                         List.of(bufferRow(0, true, false, 3, 0, 0, 0, null)),
                         List.of(connectorRow(1, ConnectorSnapshot.Status.UNKNOWN, 4, 0, 0, null)),
                         LossReport.NONE,
-                        Outlook.UNKNOWN,
+                        BacklogForecast.UNKNOWN,
                         Local.SUBSCRIBED,
                         null,
                         false,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.NameChange.Answer;
-import dev.mqttdq.config.binding.Findings;
+import dev.mqttdq.config.binding.ValidationReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class SiteIdentityTest {
     }
 
     private static String id(SiteIdentity site) {
-        return site.siteId(new Findings());
+        return site.siteId(new ValidationReport());
     }
 
     @ParameterizedTest

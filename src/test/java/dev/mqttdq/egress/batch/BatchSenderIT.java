@@ -12,7 +12,7 @@ import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.BatchSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -84,7 +84,7 @@ class BatchSenderIT {
     void halvesARefusedBatchAndIgnoresTheRefusalOfAnother() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.opened(settings(TOPIC), InstantSource.system())) {
             bridge.appendAll(Collections.nCopies(
-                    2, new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
+                    2, new ApplicationMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
             bridge.start();
             BatchHeader both = awaitBatch(1);
             reply(new Receipt.StreamReport(
@@ -125,7 +125,8 @@ class BatchSenderIT {
     void aBatchOnALongTopicStaysWithinTheMemoryLimitOfAReceiver() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.opened(settings("b".repeat(30_000)), InstantSource.system())) {
             bridge.appendAll(Collections.nCopies(
-                    200, new BridgeMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
+                    200,
+                    new ApplicationMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE)));
             bridge.start();
 
             assertThat(awaitBatch(1).streams().get(0).size()).isBetween(2L, 20L);

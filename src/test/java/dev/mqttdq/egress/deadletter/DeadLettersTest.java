@@ -2,7 +2,7 @@ package dev.mqttdq.egress.deadletter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -20,12 +20,12 @@ class DeadLettersTest {
         DeadLetters letters = new DeadLetters(false, 1_000, (settings, drops) -> opening);
 
         for (String topic : new String[] {"a", "b", "c"}) {
-            BridgeMessage message =
-                    new BridgeMessage(topic, new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
+            ApplicationMessage message =
+                    new ApplicationMessage(topic, new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
             letters.keep(new DeadLetter(message, DropReason.HUNG_UP, 1, "", 0), () -> {});
         }
         opening.complete(queue);
 
-        assertThat(queue.messages()).extracting(BridgeMessage::topic).containsExactly("a", "b", "c");
+        assertThat(queue.messages()).extracting(ApplicationMessage::topic).containsExactly("a", "b", "c");
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.HeapShare;
@@ -34,7 +34,7 @@ class DeniedTopicTest {
 
     private static final int BATCH = 2_000;
 
-    private final EventLoop loop = new EventLoop("feed", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("feed", System::nanoTime);
     private final BridgeSettings settings = BridgeSettingsBuilder.to(1).build(Path.of(""));
     private final Set<String> denied = ConcurrentHashMap.newKeySet();
     private final Map<String, List<Long>> delivered = new HashMap<>();
@@ -102,7 +102,7 @@ class DeniedTopicTest {
     private void append(int rounds, String... topics) {
         CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
         for (int i = 0; i < rounds * topics.length; i++) {
-            last = partition.appendAsync(new BridgeMessage(
+            last = partition.appendAsync(new ApplicationMessage(
                     topics[i % topics.length], new byte[0], Qos.AT_LEAST_ONCE, false, 1, MessageProperties.NONE));
         }
         QueueFixture.await(last);

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
@@ -48,7 +48,7 @@ class PartitionFeedTest {
     /** What the feed takes for the time: it stands still, but delays pass. */
     private final AtomicLong now = new AtomicLong();
 
-    private final EventLoop loop = new EventLoop("feed", now::get);
+    private final SerialLoop loop = new SerialLoop("feed", now::get);
     private final MemoryQueue queue = new MemoryQueue();
     private volatile BridgeSettings settings = BridgeSettingsBuilder.to(1).build(Path.of(""));
     private final HeapShare share = new HeapShare(BOUND, BOUND);

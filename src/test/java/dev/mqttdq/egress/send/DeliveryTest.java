@@ -16,9 +16,9 @@ import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.loop.EventLoop;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
@@ -58,7 +58,7 @@ class DeliveryTest {
     private final RemoteException closed = RemoteException.disconnected(0x80);
     private final PublishFailure interrupted = new PublishFailure(PublishFailure.Kind.INTERRUPTED, closed);
     private final EmbeddedChannel thread = new EmbeddedChannel();
-    private final EventLoop loop = new EventLoop(thread.eventLoop(), "bridge", "b", "test", () -> 0, Waiter.BLOCKING);
+    private final SerialLoop loop = new SerialLoop(thread.eventLoop(), "bridge", "b", "test", () -> 0, Waiter.BLOCKING);
     private final Network network = new Network();
     private final BridgeSettings settings =
             BridgeSettingsBuilder.to(1).maxInflight(1).build(Path.of(""));

@@ -7,7 +7,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BridgeSettings.QosRule;
 import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -35,7 +35,7 @@ class OutgoingTest {
                 "answer",
                 new byte[] {1},
                 List.of(new UserProperty("k", "1"), new UserProperty("k", "2")));
-        BridgeMessage message = message("a/b", Qos.EXACTLY_ONCE, true, properties);
+        ApplicationMessage message = message("a/b", Qos.EXACTLY_ONCE, true, properties);
 
         OutboundPublish sent = sent(message, settings(), Connack.UNLIMITED, ARRIVED);
 
@@ -101,7 +101,7 @@ class OutgoingTest {
     @CsvSource({"60, 0, 60", "60, 999, 60", "60, 1000, 59", "60, 59999, 1", "60, -5000, 60", "4294967295, 0, 4294967295"
     })
     void subtractsTheQueueTimeFromTheExpiry(long expiry, long queuedMillis, long left) {
-        BridgeMessage message =
+        ApplicationMessage message =
                 message("a", Qos.AT_LEAST_ONCE, false, MessageProperties.NONE.withMessageExpiry(expiry));
 
         assertThat(sent(message, settings(), Connack.UNLIMITED, ARRIVED + queuedMillis)
@@ -113,7 +113,7 @@ class OutgoingTest {
     @ParameterizedTest
     @CsvSource({"60, 60000", "60, 1000000000", "1, 1000", "0, 0"})
     void dropsAnExpiredMessage(long expiry, long queuedMillis) {
-        BridgeMessage message =
+        ApplicationMessage message =
                 message("a", Qos.AT_LEAST_ONCE, false, MessageProperties.NONE.withMessageExpiry(expiry));
 
         assertThat(dropped(message, settings(), Connack.UNLIMITED, ARRIVED + queuedMillis))
@@ -123,7 +123,7 @@ class OutgoingTest {
     @ParameterizedTest
     @ValueSource(strings = {"V4", "V5"})
     void obeysTheMaximumPacketSizeToTheByte(ProtocolVersion version) {
-        BridgeMessage message = message("topic", Qos.AT_LEAST_ONCE, false);
+        ApplicationMessage message = message("topic", Qos.AT_LEAST_ONCE, false);
         BridgeSettingsBuilder settings = settings().version(version);
         long size = sent(message, settings, Connack.UNLIMITED, ARRIVED).packetSize();
 
@@ -165,22 +165,23 @@ class OutgoingTest {
         return new Connack(false, 10, bytes, Qos.EXACTLY_ONCE, true, Connack.Features.ALL);
     }
 
-    private static BridgeMessage message(String topic, Qos qos, boolean retain) {
+    private static ApplicationMessage message(String topic, Qos qos, boolean retain) {
         return message(topic, qos, retain, MessageProperties.NONE);
     }
 
-    private static BridgeMessage message(String topic, Qos qos, boolean retain, MessageProperties properties) {
-        return new BridgeMessage(topic, "payload".getBytes(UTF_8), qos, retain, ARRIVED, properties);
+    private static ApplicationMessage message(String topic, Qos qos, boolean retain, MessageProperties properties) {
+        return new ApplicationMessage(topic, "payload".getBytes(UTF_8), qos, retain, ARRIVED, properties);
     }
 
     private static OutboundPublish sent(
-            BridgeMessage message, BridgeSettingsBuilder settings, Connack limits, long now) {
+            ApplicationMessage message, BridgeSettingsBuilder settings, Connack limits, long now) {
         BridgeSettings bridge = settings.build(Path.of("queue"));
         assertThat(Outgoing.of(message, bridge, limits, now)).isInstanceOf(Outgoing.Send.class);
         return ((Outgoing.Send) Outgoing.of(message, bridge, limits, now)).publish();
     }
 
-    private static DropReason dropped(BridgeMessage message, BridgeSettingsBuilder settings, Connack limits, long now) {
+    private static DropReason dropped(
+            ApplicationMessage message, BridgeSettingsBuilder settings, Connack limits, long now) {
         BridgeSettings bridge = settings.build(Path.of("queue"));
         assertThat(Outgoing.of(message, bridge, limits, now)).isInstanceOf(Outgoing.Impossible.class);
         return ((Outgoing.Impossible) Outgoing.of(message, bridge, limits, now)).reason();

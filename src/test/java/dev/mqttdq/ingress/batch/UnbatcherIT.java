@@ -15,8 +15,8 @@ import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
@@ -63,7 +63,7 @@ class UnbatcherIT {
 
     private final ScriptedPeer source = ScriptedPeer.started();
     private final Network network = new Network();
-    private final EventLoop loop = new EventLoop("ingress", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("ingress", System::nanoTime);
     private final QueueCounters counters = new QueueCounters();
     private final SourceMonitor monitor = new SourceMonitor("b", System::nanoTime);
     private final AtomicReference<BatchStats> stats = new AtomicReference<>(BatchStats.NONE);
@@ -237,8 +237,8 @@ class UnbatcherIT {
         acknowledged.orTimeout(60, TimeUnit.SECONDS).join();
     }
 
-    private static BridgeMessage message(String topic, byte[] payload) {
-        return new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, true, 0, MessageProperties.NONE);
+    private static ApplicationMessage message(String topic, byte[] payload) {
+        return new ApplicationMessage(topic, payload, Qos.AT_LEAST_ONCE, true, 0, MessageProperties.NONE);
     }
 
     /** The position after the highest one that a receipt for this site has confirmed. */

@@ -11,8 +11,8 @@ import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
-import dev.mqttdq.loop.EventLoop;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class UnbatcherTest {
 
     private final Network network = new Network();
-    private final EventLoop loop = new EventLoop("ingress", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("ingress", System::nanoTime);
     private final FaultyDisk disk = new FaultyDisk();
     private final CompletableFuture<Void> mayWrite = new CompletableFuture<>();
 
@@ -103,7 +103,7 @@ class UnbatcherTest {
                 new BatchHeader(position + 1, false, List.of(section)), List.of(QueueFixture.message(text))));
         CompletableFuture<Void> acknowledged = new CompletableFuture<>();
         unbatcher.submit(
-                new BridgeMessage("site", payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                new ApplicationMessage("site", payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                 AppendListener.of(acknowledged),
                 false);
         return acknowledged;

@@ -8,13 +8,13 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.listener.FakeQueues;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.report.ClientReports;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
@@ -35,12 +35,12 @@ import org.junit.jupiter.api.Test;
 /** Packet identifiers (MQTT 5.0 section 2.2.1). */
 class DeliveryWindowTest {
 
-    private static final Access NOBODY = new Access(
+    private static final AccessControl NOBODY = new AccessControl(
             new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()),
             new Secret("among us"));
 
     private final FakeQueues queues = new FakeQueues();
-    private final EventLoop loop = new EventLoop("unused", () -> 0);
+    private final SerialLoop loop = new SerialLoop("unused", () -> 0);
     private final ConsumerContext context = new ConsumerContext(
             queues,
             () -> NOBODY,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.listener.consume.QueueSubscription.Options;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -99,7 +99,7 @@ class QueueSubscriptionTest {
                             1,
                             "id-1",
                             TopicForm.ORIGINAL,
-                            new BridgeMessage("a/b", new byte[payload], Qos.AT_LEAST_ONCE, false, 0, PROPERTIES),
+                            new ApplicationMessage("a/b", new byte[payload], Qos.AT_LEAST_ONCE, false, 0, PROPERTIES),
                             2,
                             consumed -> {}),
                     QUEUE,
@@ -135,7 +135,7 @@ class QueueSubscriptionTest {
                 7,
                 "id-7",
                 form,
-                new BridgeMessage(
+                new ApplicationMessage(
                         "a/b", "payload".getBytes(StandardCharsets.UTF_8), Qos.AT_LEAST_ONCE, retain, 0, PROPERTIES),
                 attempt,
                 consumed -> {});

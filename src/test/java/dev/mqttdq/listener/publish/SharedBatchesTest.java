@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.listener.publish.Publication.Outcome;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class SharedBatchesTest {
 
-    private final EventLoop loop = new EventLoop("listener", System::nanoTime);
+    private final SerialLoop loop = new SerialLoop("listener", System::nanoTime);
     private final SharedBatches shared = new SharedBatches(loop);
     private final PublishBudget budget = new PublishBudget(1 << 20, 16_384);
     private final FakeRouting routing = new FakeRouting();

@@ -6,7 +6,7 @@ import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.TestSessions;
@@ -84,7 +84,7 @@ class ConnectionTesterIT {
     void aSuccessfulTestEndsTheBackOff() throws InterruptedException {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
         try (Mosquitto broker = Mosquitto.builder().build();
-                EventLoop loop = new EventLoop("test", System::nanoTime)) {
+                SerialLoop loop = new SerialLoop("test", System::nanoTime)) {
             SupervisedConnection waiting = SupervisedConnection.publishing(
                     new ConnectionLog("test", loop::nanoTime),
                     loop,

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -117,7 +117,7 @@ class VersionFallbackTest implements ConnectionListener<PublishingConnection> {
     }
 
     private void connect() {
-        EventLoop loop = remote.runtime().loop();
+        SerialLoop loop = remote.runtime().loop();
         ConnectionSettings settings = ConnectionSettings.ofPublisher(
                         SimulatedRemote.bridge().build(Path.of("")).remote(), V5, "client", Duration.ofSeconds(60))
                 .negotiatingVersion();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
@@ -71,7 +71,7 @@ class SharedConnectionTest {
             remote.publish("in", (int) SharedSession.MAX_HELD_BYTES / 2);
         }
         remote.runFor(Duration.ofSeconds(1));
-        BridgeMessage message = remote.message("t", Qos.AT_LEAST_ONCE, 10);
+        ApplicationMessage message = remote.message("t", Qos.AT_LEAST_ONCE, 10);
         List<@Nullable RemoteException> results = new ArrayList<>();
 
         publisher.publish(
@@ -118,7 +118,7 @@ class SharedConnectionTest {
     void aSubscribeBehindAPoisonMessageDoesNotTakeTheBlame() {
         SubscribingConnection subscriber = subscriber(ReceiveBudget.unlimited()).awaitConnection();
         User<PublishingConnection> publisher = publisher(device);
-        BridgeMessage poison = remote.poison("t");
+        ApplicationMessage poison = remote.poison("t");
         publisher
                 .awaitConnection()
                 .publish(

@@ -4,7 +4,7 @@ import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.DispatchStrategy;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
@@ -61,7 +61,7 @@ public final class DispatchFixture {
                             kept.run();
                         },
                         "q",
-                        new SentMark(
+                        new DispatchCheckpoint(
                                 new DiskCatalog(mark.resolveSibling(".")),
                                 mark.getFileName().toString(),
                                 null)),
@@ -118,7 +118,7 @@ public final class DispatchFixture {
 
     private void publish(MessageProperties properties) {
         byte[] payload = "payload".getBytes(StandardCharsets.UTF_8);
-        store.append(new BridgeMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.toEpochMilli(), properties));
+        store.append(new ApplicationMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.toEpochMilli(), properties));
         loop.run();
     }
 

@@ -3,7 +3,7 @@ package dev.mqttdq.store.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
@@ -74,7 +74,7 @@ class LatestOfBridgeTest {
     /** @param payloads beginning with the topic */
     private static void append(QueueFixture queue, String... payloads) {
         for (String payload : payloads) {
-            queue.append(new BridgeMessage(
+            queue.append(new ApplicationMessage(
                     payload.substring(0, 1),
                     payload.getBytes(UTF_8),
                     Qos.AT_LEAST_ONCE,

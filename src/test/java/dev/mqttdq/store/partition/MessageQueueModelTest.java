@@ -3,7 +3,7 @@ package dev.mqttdq.store.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -218,7 +218,7 @@ class MessageQueueModelTest extends EngineContract {
                     new Message("message " + model.next, number == KEYS - 1 ? null : "key " + number, now.get());
             byte[] payload = Arrays.copyOf(message.text().getBytes(UTF_8), 16 + random.nextInt(3000));
             stored.add(queue.appendAsync(
-                    new BridgeMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.get(), MessageProperties.NONE),
+                    new ApplicationMessage("t", payload, Qos.AT_LEAST_ONCE, false, now.get(), MessageProperties.NONE),
                     message.key()));
             model.append(message);
             if (!model.dispatched.isEmpty() && model.limits.maxMessages() < Long.MAX_VALUE) {

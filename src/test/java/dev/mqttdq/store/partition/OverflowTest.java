@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -176,7 +176,7 @@ class OverflowTest {
         stored.forEach(QueueFixture::await);
     }
 
-    private static BridgeMessage numbered(long number) {
+    private static ApplicationMessage numbered(long number) {
         return message(Arrays.copyOf((number + " ").getBytes(UTF_8), PAYLOAD));
     }
 

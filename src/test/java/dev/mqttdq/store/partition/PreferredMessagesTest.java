@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PreferredMessagesTest extends EngineContract {
 
     private static final long NEVER = Long.MAX_VALUE;
-    private static final ToIntFunction<BridgeMessage> FIRST_DIGIT = message -> message.payload()[0] - '0';
+    private static final ToIntFunction<ApplicationMessage> FIRST_DIGIT = message -> message.payload()[0] - '0';
 
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
     private final InstantSource clock = () -> Instant.ofEpochMilli(now.get());
@@ -51,9 +51,9 @@ class PreferredMessagesTest extends EngineContract {
         return openQueue(settings(QueueLimits.NONE), clock);
     }
 
-    private BridgeMessage message(String payload, long delaySeconds) {
+    private ApplicationMessage message(String payload, long delaySeconds) {
         UserProperty delay = new UserProperty("mqtt-dq-delay", String.valueOf(delaySeconds));
-        return new BridgeMessage(
+        return new ApplicationMessage(
                 "t",
                 payload.getBytes(UTF_8),
                 Qos.AT_LEAST_ONCE,
@@ -186,7 +186,7 @@ class PreferredMessagesTest extends EngineContract {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void behavesLikeASortedList(long seed) {
         Random random = new Random(seed);
-        TreeMap<Long, BridgeMessage> live = new TreeMap<>();
+        TreeMap<Long, ApplicationMessage> live = new TreeMap<>();
         Set<Long> dispatched = new HashSet<>();
         long next = 0;
         QueueFixture queue = open();
@@ -194,7 +194,7 @@ class PreferredMessagesTest extends EngineContract {
             for (int step = 0; step < 300; step++) {
                 switch (random.nextInt(8)) {
                     case 0, 1, 2 -> {
-                        BridgeMessage message =
+                        ApplicationMessage message =
                                 message(random.nextInt(4) + " " + next, Math.max(0, random.nextInt(40) - 20));
                         queue.append(message);
                         live.put(next++, message);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
@@ -42,7 +42,7 @@ class QueueIndexesTest extends EngineContract {
     private static final PartitionSettings LIMITED_GROUPS =
             settings(new QueueLimits(ANY, ANY, ANY, null, 20)).groupedBy(1);
     private static final MessageProperties OUTCOME =
-            new MessageProperties(1, null, BridgeMessage.OUTCOME_TYPE, null, null, List.of());
+            new MessageProperties(1, null, ApplicationMessage.OUTCOME_TYPE, null, null, List.of());
     private static final PartitionSettings LAST_VALUE = PartitionSettings.ofQueue(true, false, QueueLimits.NONE);
 
     private final AtomicLong now = new AtomicLong(1_700_000_000_000L);
@@ -53,12 +53,12 @@ class QueueIndexesTest extends EngineContract {
     }
 
     /** The first letter is the group. */
-    private BridgeMessage message(String text, MessageProperties properties) {
-        return new BridgeMessage(
+    private ApplicationMessage message(String text, MessageProperties properties) {
+        return new ApplicationMessage(
                 text.charAt(0) + "/cmd", text.getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, now.get(), properties);
     }
 
-    private BridgeMessage expiring(String text, long seconds) {
+    private ApplicationMessage expiring(String text, long seconds) {
         return message(text, MessageProperties.NONE.withMessageExpiry(seconds));
     }
 
@@ -157,7 +157,7 @@ class QueueIndexesTest extends EngineContract {
         Random random = new Random(indexedKeys);
         try (QueueFixture queue = QueueFixture.open(directory, GROUPED, withIndexedKeys(indexedKeys))) {
             for (int i = 0; i < 90; i++) {
-                UserProperty delay = new UserProperty(BridgeMessage.DELAY, String.valueOf(30 * random.nextInt(3)));
+                UserProperty delay = new UserProperty(ApplicationMessage.DELAY, String.valueOf(30 * random.nextInt(3)));
                 queue.append(message(
                         "abc".charAt(random.nextInt(3)) + "-" + i,
                         MessageProperties.NONE.withUserProperties(List.of(delay))));
@@ -219,7 +219,8 @@ class QueueIndexesTest extends EngineContract {
         try (QueueFixture queue = openQueue(GROUPED, clock)) {
             queue.append(message(
                     "a-delayed",
-                    MessageProperties.NONE.withUserProperties(List.of(new UserProperty(BridgeMessage.DELAY, "10")))));
+                    MessageProperties.NONE.withUserProperties(
+                            List.of(new UserProperty(ApplicationMessage.DELAY, "10")))));
             append(queue, "a1", "a2");
             assertThat(consume(queue, 1)).containsExactly("a1");
             now.addAndGet(11_000);
@@ -382,7 +383,7 @@ class QueueIndexesTest extends EngineContract {
     private void appendToGroups(QueueFixture queue, int groups, MessageProperties properties) {
         IntStream.range(0, groups)
                 .mapToObj(Integer::toString)
-                .map(group -> queue.appendAsync(new BridgeMessage(
+                .map(group -> queue.appendAsync(new ApplicationMessage(
                         group + "/cmd", group.getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, now.get(), properties)))
                 .toList()
                 .forEach(QueueFixture::await);

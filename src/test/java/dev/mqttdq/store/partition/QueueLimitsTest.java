@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -260,9 +260,9 @@ class QueueLimitsTest extends EngineContract {
         stored.forEach(QueueFixture::await);
     }
 
-    private BridgeMessage numbered(int number) {
+    private ApplicationMessage numbered(int number) {
         byte[] payload = "%04d".formatted(number).getBytes(UTF_8);
-        return new BridgeMessage("a/b", payload, Qos.AT_LEAST_ONCE, false, now.get(), MessageProperties.NONE);
+        return new ApplicationMessage("a/b", payload, Qos.AT_LEAST_ONCE, false, now.get(), MessageProperties.NONE);
     }
 
     private static List<Integer> numbers(List<StoredMessage> batch) {

@@ -3,7 +3,7 @@ package dev.mqttdq.store.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.DropReason;
@@ -112,8 +112,8 @@ class RetryTest extends EngineContract {
         }
     }
 
-    private static BridgeMessage arrivedAt(String payload, long millis) {
-        return new BridgeMessage(
+    private static ApplicationMessage arrivedAt(String payload, long millis) {
+        return new ApplicationMessage(
                 "t", payload.getBytes(UTF_8), Qos.AT_LEAST_ONCE, false, millis, MessageProperties.NONE);
     }
 }

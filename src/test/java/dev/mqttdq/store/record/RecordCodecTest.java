@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class RecordCodecTest {
 
-    static Stream<BridgeMessage> messages() {
+    static Stream<ApplicationMessage> messages() {
         MessageProperties empty = new MessageProperties(0, 0L, "", "", new byte[0], List.of());
         MessageProperties full = new MessageProperties(
                 1,
@@ -42,7 +42,7 @@ class RecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void readsBackWhatItWrote(BridgeMessage message) {
+    void readsBackWhatItWrote(ApplicationMessage message) {
         byte[] body = encode(message);
 
         assertThat(RecordCodec.decode(3, ByteBuffer.wrap(body)))
@@ -54,7 +54,7 @@ class RecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void keepsAKeyBesideTheMessage(BridgeMessage message) {
+    void keepsAKeyBesideTheMessage(ApplicationMessage message) {
         for (String key : List.of("", "k", "schlüssel/日本")) {
             byte[] body = encode(message, key);
 
@@ -76,7 +76,7 @@ class RecordCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void refusesEveryTruncationBeforeThePayload(BridgeMessage message) {
+    void refusesEveryTruncationBeforeThePayload(ApplicationMessage message) {
         byte[] body = encode(message);
 
         for (int length = 0; length < body.length - message.payload().length; length++) {
@@ -97,9 +97,9 @@ class RecordCodecTest {
                 .hasMessageContaining("layout 2");
     }
 
-    private static BridgeMessage message(
+    private static ApplicationMessage message(
             String topic, byte[] payload, Qos qos, boolean retain, MessageProperties properties) {
-        return new BridgeMessage(topic, payload, qos, retain, 1_700_000_000_123L, properties);
+        return new ApplicationMessage(topic, payload, qos, retain, 1_700_000_000_123L, properties);
     }
 
     @SuppressWarnings("NullAway") // does not see the annotation of an array in a class file
@@ -107,11 +107,11 @@ class RecordCodecTest {
         return new MessageProperties(null, null, contentType, null, correlationData, List.of());
     }
 
-    private static byte[] encode(BridgeMessage message) {
+    private static byte[] encode(ApplicationMessage message) {
         return encode(message, null);
     }
 
-    private static byte[] encode(BridgeMessage message, @Nullable String key) {
+    private static byte[] encode(ApplicationMessage message, @Nullable String key) {
         ByteBuffer target = ByteBuffer.allocate(Math.toIntExact(RecordSize.bound(message, key)));
         RecordCodec.encode(message, key, target);
         byte[] body = new byte[target.position()];

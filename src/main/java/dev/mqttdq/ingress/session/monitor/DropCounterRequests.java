@@ -1,6 +1,6 @@
 package dev.mqttdq.ingress.session.monitor;
 
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.Disconnect;
@@ -23,7 +23,7 @@ final class DropCounterRequests {
     private static final long RETRY_NANOS = Duration.ofHours(1).toNanos();
 
     private final List<String> filters;
-    private final EventLoop loop;
+    private final SerialLoop loop;
     private final Set<String> granted = new HashSet<>();
     private final Set<String> denied = new HashSet<>();
     private long deniedAtNanos;
@@ -33,7 +33,7 @@ final class DropCounterRequests {
 
     private @Nullable SubscribingConnection awaited;
 
-    DropCounterRequests(List<String> filters, EventLoop loop) {
+    DropCounterRequests(List<String> filters, SerialLoop loop) {
         this.filters = filters;
         this.loop = loop;
     }

@@ -2,7 +2,7 @@ package dev.mqttdq.store.disk.layout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
@@ -102,7 +102,8 @@ class InterruptedLayoutChangeTest {
         PartitionLog log = log(id);
         for (int i = 0; i < records; i++) {
             log.append(List.of(new Append(
-                            new BridgeMessage("t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                            new ApplicationMessage(
+                                    "t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                             null,
                             AppendListener.of(new CompletableFuture<>()))))
                     .join();

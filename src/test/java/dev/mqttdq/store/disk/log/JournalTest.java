@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.file.Disk;
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.StoredMessage;
@@ -213,7 +213,7 @@ class JournalTest {
                 new PartitionQueues(new DiskLogStore(InstantSource.system(), disk), InstantSource.system(), () -> 0));
     }
 
-    private static BridgeMessage numbered(int number) {
+    private static ApplicationMessage numbered(int number) {
         return message(Arrays.copyOf((number + " ").getBytes(UTF_8), PAYLOAD));
     }
 

@@ -2,7 +2,7 @@ package dev.mqttdq.store.disk.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
@@ -184,7 +184,7 @@ class PowerFailureTest {
             byte[] payload = new byte[8 + random.nextInt(maxBytes)];
             random.nextBytes(payload);
             batch.add(new Append(
-                    new BridgeMessage("t", payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                    new ApplicationMessage("t", payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                     null,
                     AppendListener.of(new CompletableFuture<>())));
         }

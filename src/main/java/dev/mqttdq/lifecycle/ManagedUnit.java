@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
  * @param <S> its open storage
  * @param <R> its running form
  */
-public abstract class Managed<S, R extends Running> {
+public abstract class ManagedUnit<S, R extends RunningUnit> {
 
-    private static final Logger log = LoggerFactory.getLogger(Managed.class);
+    private static final Logger log = LoggerFactory.getLogger(ManagedUnit.class);
 
     private volatile @Nullable CompletableFuture<S> opening;
     private volatile @Nullable R running;

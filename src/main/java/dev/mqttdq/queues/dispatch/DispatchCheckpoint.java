@@ -1,6 +1,6 @@
 package dev.mqttdq.queues.dispatch;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.catalog.Catalog;
@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
  * before the mark is flagged as a redelivery, unless it was delayed beyond that time. The mark is not fsynced: it
  * survives a crash of the process, but a power failure may lose the last seconds. Confined to the queue's loop.
  */
-public final class SentMark {
+public final class DispatchCheckpoint {
 
-    private static final Logger log = LoggerFactory.getLogger(SentMark.class);
+    private static final Logger log = LoggerFactory.getLogger(DispatchCheckpoint.class);
 
     /** "mqdqsnt" and version 2. Version 1 has neither this nor {@link #legacyEnd}. */
     private static final long MAGIC = 0x6d716471736e7402L;
@@ -38,9 +38,9 @@ public final class SentMark {
     private final long[] previousRun = new long[PRIORITIES];
     private final long previousRunMillis;
     private final long[] reached;
-    private @Nullable ToIntFunction<BridgeMessage> priority;
+    private @Nullable ToIntFunction<ApplicationMessage> priority;
 
-    public SentMark(Catalog catalog, String key, @Nullable ToIntFunction<BridgeMessage> priority) {
+    public DispatchCheckpoint(Catalog catalog, String key, @Nullable ToIntFunction<ApplicationMessage> priority) {
         this.catalog = catalog;
         this.key = key;
         this.priority = priority;
@@ -67,26 +67,26 @@ public final class SentMark {
      * The part of {@code mqtt-dq-id} after the queue's ID. Offsets repeat after a backup is restored, so the arrival
      * time is added. A message that an earlier release may have delivered keeps the ID it had then.
      */
-    String messageId(long offset, BridgeMessage message) {
+    String messageId(long offset, ApplicationMessage message) {
         return offset < legacyEnd
                 ? Long.toString(offset)
                 : offset + "-" + Long.toString(message.arrivedAtMillis(), Character.MAX_RADIX);
     }
 
-    public void setPriority(@Nullable ToIntFunction<BridgeMessage> other) {
+    public void setPriority(@Nullable ToIntFunction<ApplicationMessage> other) {
         if (!Objects.equals(other, priority)) {
             priority = other;
             Arrays.fill(reached, Arrays.stream(reached).max().orElse(0));
         }
     }
 
-    private int priority(BridgeMessage message) {
+    private int priority(ApplicationMessage message) {
         return priority == null ? 0 : priority.applyAsInt(message);
     }
 
     /** Whether an earlier run may have delivered this unsettled message. */
     boolean mayHaveDelivered(StoredMessage stored) {
-        BridgeMessage message = stored.message();
+        ApplicationMessage message = stored.message();
         return stored.offset() < previousRun[priority(message)]
                 && message.heldUntilMillis() <= Math.max(message.arrivedAtMillis(), previousRunMillis);
     }

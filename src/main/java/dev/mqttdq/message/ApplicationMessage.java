@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param payload may be empty; not copied: callers must not modify it
  * @param arrivedAtMillis wall clock time of arrival, in milliseconds since the epoch
  */
-public record BridgeMessage(
+public record ApplicationMessage(
         String topic, byte[] payload, Qos qos, boolean retain, long arrivedAtMillis, MessageProperties properties) {
 
     /** The user property with the delay, in seconds after arrival, before a message queue delivers the message. */
@@ -43,7 +43,7 @@ public record BridgeMessage(
      *
      * @param nowMillis wall clock, in milliseconds since the epoch
      */
-    public Optional<BridgeMessage> unexpired(long nowMillis) {
+    public Optional<ApplicationMessage> unexpired(long nowMillis) {
         Long interval = properties.messageExpiry();
         if (interval == null) {
             return Optional.of(this);
@@ -51,7 +51,7 @@ public record BridgeMessage(
         long left = interval - Math.max(0, nowMillis - arrivedAtMillis) / 1000;
         return left <= 0
                 ? Optional.empty()
-                : Optional.of(new BridgeMessage(
+                : Optional.of(new ApplicationMessage(
                         topic, payload, qos, retain, arrivedAtMillis, properties.withMessageExpiry(left)));
     }
 
@@ -61,13 +61,13 @@ public record BridgeMessage(
     }
 
     /** A copy that arrives now: its age restarts, it keeps its remaining expiry, and it is not delayed again. */
-    public BridgeMessage arrivingAt(long nowMillis) {
+    public ApplicationMessage arrivingAt(long nowMillis) {
         List<UserProperty> others = properties.userProperties().stream()
                 .filter(property -> !property.key().equals(DELAY))
                 .toList();
         // An expired message stays unchanged, so that it is dropped as expired.
         return unexpired(nowMillis)
-                .map(left -> new BridgeMessage(
+                .map(left -> new ApplicationMessage(
                         topic,
                         payload,
                         qos,
@@ -78,22 +78,22 @@ public record BridgeMessage(
     }
 
     /** Adds {@link #ARRIVED_AT}, unless an earlier bridge has. */
-    public BridgeMessage withArrivalProperty(Instant arrival) {
+    public ApplicationMessage withArrivalProperty(Instant arrival) {
         if (properties.userProperties().stream()
                 .anyMatch(property -> property.key().equals(ARRIVED_AT))) {
             return this;
         }
         List<UserProperty> all = new ArrayList<>(properties.userProperties());
         all.add(new UserProperty(ARRIVED_AT, arrival.toString()));
-        return new BridgeMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
+        return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
     }
 
     /**
      * The message with its proven age. Message Expiry protects against stale commands, so the interval is shortened by
      * the age that only a clock step suggests.
      */
-    public BridgeMessage correctedBy(InstantSource clock) {
-        BridgeMessage proven = withProvenAge(clock);
+    public ApplicationMessage correctedBy(InstantSource clock) {
+        ApplicationMessage proven = withProvenAge(clock);
         Long interval = properties.messageExpiry();
         if (interval == null) {
             return proven;
@@ -103,11 +103,11 @@ public record BridgeMessage(
             return proven;
         }
         MessageProperties shortened = properties.withMessageExpiry(Math.max(0, interval - stepSeconds));
-        return new BridgeMessage(topic, payload, qos, retain, proven.arrivedAtMillis, shortened);
+        return new ApplicationMessage(topic, payload, qos, retain, proven.arrivedAtMillis, shortened);
     }
 
     /** Like {@link #correctedBy}, but no clock step counts towards its expiry either. */
-    public BridgeMessage withProvenAge(InstantSource clock) {
+    public ApplicationMessage withProvenAge(InstantSource clock) {
         long corrected = AgeClock.corrected(clock, arrivedAtMillis);
         return corrected == arrivedAtMillis ? this : withArrival(corrected);
     }
@@ -123,7 +123,7 @@ public record BridgeMessage(
     }
 
     /** The same message in another clock's time base. */
-    public BridgeMessage withArrival(long millis) {
-        return new BridgeMessage(topic, payload, qos, retain, millis, properties);
+    public ApplicationMessage withArrival(long millis) {
+        return new ApplicationMessage(topic, payload, qos, retain, millis, properties);
     }
 }

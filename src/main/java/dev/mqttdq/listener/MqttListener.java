@@ -14,7 +14,7 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.validation.ListenerResources;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Secret;
-import dev.mqttdq.listener.access.Access;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.publish.Destination;
@@ -23,7 +23,7 @@ import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.listener.transport.TlsEngines;
 import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.loop.EventLoop;
+import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
@@ -79,10 +79,10 @@ import org.springframework.core.annotation.Order;
  * sessions; {@code queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes.
  * Thread-safe.
  */
-public final class QueueListener
+public final class MqttListener
         implements SmartLifecycle, DataPath, ConfigurationListener, RuntimeWarnings, AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(QueueListener.class);
+    private static final Logger log = LoggerFactory.getLogger(MqttListener.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     /** How long a shutdown waits for wills and QoS 0 messages, which nobody would send again. */
@@ -92,7 +92,7 @@ public final class QueueListener
     private static final Duration CERTIFICATE_POLL = Duration.ofSeconds(2);
 
     private final EventLoopGroup ioThread;
-    private final EventLoop io;
+    private final SerialLoop io;
     private final Supplier<Listener> settings;
     private final BooleanSupplier needed;
     private final Environment environment;
@@ -102,8 +102,8 @@ public final class QueueListener
     /** The password for peers: shared only with them, and different in each process. */
     private final Secret peerPassword = new Secret(UUID.randomUUID().toString());
 
-    private volatile Access access;
-    private volatile @Nullable EventLoop loop;
+    private volatile AccessControl access;
+    private volatile @Nullable SerialLoop loop;
     private volatile @Nullable String problem;
     private volatile boolean begun;
     private @Nullable Future<?> retry;
@@ -124,7 +124,7 @@ public final class QueueListener
      * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh
      *     after a change
      */
-    public QueueListener(
+    public MqttListener(
             QueueSubscriptions subscriptions,
             Supplier<Listener> settings,
             BooleanSupplier needed,
@@ -133,7 +133,7 @@ public final class QueueListener
     }
 
     /** @param conflicts the ports that the listener must leave to the web server, which starts later */
-    QueueListener(
+    MqttListener(
             QueueSubscriptions subscriptions,
             Supplier<Listener> settings,
             BooleanSupplier needed,
@@ -143,10 +143,10 @@ public final class QueueListener
         this.settings = settings;
         this.needed = needed;
         this.environment = environment;
-        access = new Access(settings.get(), peerPassword);
+        access = new AccessControl(settings.get(), peerPassword);
         ioThread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
-        io = new EventLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
+        io = new SerialLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
         context = ListenerWiring.createContext(
                 subscriptions,
                 () -> access,
@@ -310,11 +310,11 @@ public final class QueueListener
         Listener wanted = settings.get();
         // Another password file is read first, so that no user is missing in between.
         if (wanted.passwordFile() == null) {
-            access = new Access(wanted, peerPassword);
+            access = new AccessControl(wanted, peerPassword);
         } else if (wanted.passwordFile().equals(access.settings().passwordFile())) {
-            access = new Access(wanted, peerPassword, access.fileUsers());
+            access = new AccessControl(wanted, peerPassword, access.fileUsers());
         }
-        EventLoop running = loop;
+        SerialLoop running = loop;
         if (running != null) {
             running.execute(() -> applySettings(running));
         }
@@ -330,7 +330,7 @@ public final class QueueListener
     }
 
     List<Problem> reserve(Listener active, Listener wanted) {
-        EventLoop running = loop;
+        SerialLoop running = loop;
         if (running == null
                 || (wanted.endpoints().equals(active.endpoints())
                         && wanted.ssl().equals(active.ssl()))) {
@@ -353,7 +353,7 @@ public final class QueueListener
 
     @Override
     public void release() {
-        EventLoop running = loop;
+        SerialLoop running = loop;
         if (running != null) {
             running.execute(() -> {
                 ports.release();
@@ -365,7 +365,7 @@ public final class QueueListener
     @Override
     public void start() {
         if (loop == null) {
-            EventLoop running = new EventLoop("queue-listener", environment.nanoTime());
+            SerialLoop running = new SerialLoop("queue-listener", environment.nanoTime());
             loop = running;
             refresh();
             running.execute(() -> running.repeatFromNow(CERTIFICATE_POLL, ports::renewCertificates));
@@ -389,7 +389,7 @@ public final class QueueListener
         PasswordFileUsers users =
                 new PasswordFileUsers(file, name -> settings.get().users().containsKey(name), environment.nanoTime());
         synchronized (this) {
-            access = new Access(wanted, peerPassword, users);
+            access = new AccessControl(wanted, peerPassword, users);
         }
         // The settings may have changed during the read.
         refresh();
@@ -399,7 +399,7 @@ public final class QueueListener
         return wanted.enabled() == Switch.ON || (wanted.enabled() == Switch.AUTO && needed.getAsBoolean());
     }
 
-    private void applySettings(EventLoop running) {
+    private void applySettings(SerialLoop running) {
         if (retry != null) {
             retry.cancel(false);
         }
@@ -437,7 +437,7 @@ public final class QueueListener
         return problems;
     }
 
-    private void cannotOpen(String what, EventLoop running) {
+    private void cannotOpen(String what, SerialLoop running) {
         if (!what.equals(problem)) {
             log.error("Listener: {}; retrying every {} s", what, BackOff.STEADY.toSeconds());
         }
@@ -449,7 +449,7 @@ public final class QueueListener
     @EventListener(ContextClosedEvent.class)
     @Order(Phases.Shutdown.CONSUMERS)
     public void stop() {
-        EventLoop running = loop;
+        SerialLoop running = loop;
         loop = null;
         if (running == null) {
             return;

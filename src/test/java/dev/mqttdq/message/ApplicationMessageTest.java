@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class BridgeMessageTest {
+class ApplicationMessageTest {
 
     private static final String LONG = "x".repeat(10_000);
     private static final byte[] NO_BYTES = {};
@@ -41,9 +41,9 @@ class BridgeMessageTest {
 
     @Test
     void rearrivalKeepsTheRemainingExpiryAndRemovesTheDelay() {
-        BridgeMessage message = delayed("7");
+        ApplicationMessage message = delayed("7");
 
-        BridgeMessage again = message.arrivingAt(21_000);
+        ApplicationMessage again = message.arrivingAt(21_000);
 
         assertThat(again.arrivedAtMillis()).isEqualTo(21_000);
         assertThat(again.heldUntilMillis()).isEqualTo(21_000);
@@ -52,10 +52,10 @@ class BridgeMessageTest {
         assertThat(message.arrivingAt(61_000)).isEqualTo(message);
     }
 
-    private static BridgeMessage delayed(String seconds) {
+    private static ApplicationMessage delayed(String seconds) {
         MessageProperties properties =
-                users(List.of(new UserProperty("a", "b"), new UserProperty(BridgeMessage.DELAY, seconds)));
-        return new BridgeMessage("t", NO_BYTES, Qos.AT_LEAST_ONCE, false, 1_000, properties.withMessageExpiry(60));
+                users(List.of(new UserProperty("a", "b"), new UserProperty(ApplicationMessage.DELAY, seconds)));
+        return new ApplicationMessage("t", NO_BYTES, Qos.AT_LEAST_ONCE, false, 1_000, properties.withMessageExpiry(60));
     }
 
     private static int weight(MessageProperties properties) {
@@ -63,7 +63,7 @@ class BridgeMessageTest {
     }
 
     private static int weight(byte[] payload, String topic, MessageProperties properties) {
-        return new BridgeMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, properties).weight();
+        return new ApplicationMessage(topic, payload, Qos.AT_LEAST_ONCE, false, 0, properties).weight();
     }
 
     private static MessageProperties properties(

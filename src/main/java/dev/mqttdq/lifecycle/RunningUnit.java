@@ -4,7 +4,7 @@ import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.ingress.session.IngressState;
 
 /** A bridge or message queue whose storage is open. Any thread may read its state. */
-public interface Running extends QueueContents {
+public interface RunningUnit extends QueueContents {
 
     /** Begins to receive and deliver messages. */
     void start();

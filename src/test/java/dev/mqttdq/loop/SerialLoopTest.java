@@ -17,11 +17,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-class EventLoopTest {
+class SerialLoopTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private final EventLoop loop = new EventLoop("b-role", () -> 42);
+    private final SerialLoop loop = new SerialLoop("b-role", () -> 42);
     private final List<Object> ran = new CopyOnWriteArrayList<>();
 
     @AfterEach

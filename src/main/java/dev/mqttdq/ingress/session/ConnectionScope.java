@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The requests that a session makes on one connection in one {@link SessionPhase}. When either changes, the round is
+ * The requests that a session makes on one connection in one {@link SessionPhase}. When either changes, the scope is
  * cancelled, and its late responses and timers are ignored. Belongs to the session's loop.
  */
-final class Round {
+final class ConnectionScope {
 
-    private static final Logger log = LoggerFactory.getLogger(Round.class);
+    private static final Logger log = LoggerFactory.getLogger(ConnectionScope.class);
 
     /** Receives the outcome of the requests. */
     interface Listener {
@@ -38,7 +38,8 @@ final class Round {
     private boolean hasProblem;
     private boolean cancelled;
 
-    Round(String bridge, TaskLoop loop, SubscribingConnection connection, Connack connack, Listener listener) {
+    ConnectionScope(
+            String bridge, TaskLoop loop, SubscribingConnection connection, Connack connack, Listener listener) {
         this.bridge = bridge;
         this.loop = loop;
         this.connection = connection;
@@ -62,7 +63,7 @@ final class Round {
         cancelled = true;
     }
 
-    /** Wraps a response handler, so that it runs on the loop unless the round is cancelled by then. */
+    /** Wraps a response handler, so that it runs on the loop unless the scope is cancelled by then. */
     <T extends @Nullable Object> Consumer<T> onResponse(Consumer<T> handler) {
         return response -> loop.execute(() -> {
             if (!cancelled) {
@@ -71,7 +72,7 @@ final class Round {
         });
     }
 
-    /** Runs a task after a delay, unless the round is cancelled by then. */
+    /** Runs a task after a delay, unless the scope is cancelled by then. */
     void schedule(Duration delay, Runnable task) {
         loop.schedule(delay, () -> {
             if (!cancelled) {

@@ -18,18 +18,18 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param freeBytes Free bytes of the queue's volume; 0 if unknown
  */
 @JsonNaming(SnakeCaseStrategy.class)
-public record Outlook(
+public record BacklogForecast(
         @Nullable Instant since,
         @Nullable Instant fullAt,
         @Nullable Instant drainedAt,
         long freeBytes) {
 
-    public static final Outlook UNKNOWN = new Outlook(null, null, null, 0);
+    public static final BacklogForecast UNKNOWN = new BacklogForecast(null, null, null, 0);
 
     /** The worse of two nodes in each respect. */
-    Outlook plus(Outlook other) {
+    BacklogForecast plus(BacklogForecast other) {
         BinaryOperator<Instant> earlier = BinaryOperator.minBy(Instant::compareTo);
-        return new Outlook(
+        return new BacklogForecast(
                 either(since, other.since, earlier),
                 either(fullAt, other.fullAt, earlier),
                 either(drainedAt, other.drainedAt, BinaryOperator.maxBy(Instant::compareTo)),

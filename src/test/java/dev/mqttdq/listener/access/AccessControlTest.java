@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class AccessTest {
+class AccessControlTest {
 
     private static final List<String> TOPICS =
             List.of("d", "d/a", "d/b", "d/worker", "d/a/c", "d/b/c", "d/worker/c", "d/a/a", "d/a/c/c", "d/worker/c/c");
@@ -61,7 +61,7 @@ class AccessTest {
 
     @Test
     void deniesIfNoRuleMatches() {
-        Access rules = access(List.of(allow(null, "$queue/orders")));
+        AccessControl rules = access(List.of(allow(null, "$queue/orders")));
 
         assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
         assertThat(rules.allows(WORKER, "$queue/other")).isFalse();
@@ -69,7 +69,7 @@ class AccessTest {
 
     @Test
     void theFirstMatchingRuleDecides() {
-        Access rules =
+        AccessControl rules =
                 access(List.of(deny(null, "$queue/secret"), allow(null, "$queue/+"), deny(null, "$queue/orders")));
 
         assertThat(rules.allows(WORKER, "$queue/secret")).isFalse();
@@ -78,7 +78,7 @@ class AccessTest {
 
     @Test
     void appliesUserRulesOnlyToThatUser() {
-        Access rules = access(List.of(allow("worker", "$queue/#")));
+        AccessControl rules = access(List.of(allow("worker", "$queue/#")));
 
         assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
         assertThat(rules.allows(new ClientName("other", "w-1"), "$queue/orders"))
@@ -88,14 +88,14 @@ class AccessTest {
 
     @Test
     void appliesGeneralRulesToAnonymousClients() {
-        Access rules = access(List.of(allow(null, "$queue/#")));
+        AccessControl rules = access(List.of(allow(null, "$queue/#")));
 
         assertThat(rules.allows(NOBODY, "$queue/orders")).isTrue();
     }
 
     @Test
     void appliesClientIdRulesOnlyToThatClient() {
-        Access rules = access(List.of(new Rule(true, null, "w-1", false, List.of("$queue/#"))));
+        AccessControl rules = access(List.of(new Rule(true, null, "w-1", false, List.of("$queue/#"))));
 
         assertThat(rules.allows(WORKER, "$queue/orders")).isTrue();
         assertThat(rules.allows(new ClientName("worker", "w-2"), "$queue/orders"))
@@ -104,7 +104,7 @@ class AccessTest {
 
     @Test
     void aWildcardCannotBypassADenyRule() {
-        Access rules = access(List.of(deny(null, "secret/#"), allow(null, "#")));
+        AccessControl rules = access(List.of(deny(null, "secret/#"), allow(null, "#")));
 
         assertThat(rules.allows(WORKER, "public/#")).isTrue();
         assertThat(rules.allows(WORKER, "#")).isFalse();
@@ -113,7 +113,7 @@ class AccessTest {
 
     @Test
     void plainWildcardsDoNotMatchQueues() {
-        Access rules = access(List.of(allow(null, "#", "+/orders")));
+        AccessControl rules = access(List.of(allow(null, "#", "+/orders")));
 
         assertThat(rules.allows(WORKER, "$queue/orders")).isFalse();
         assertThat(rules.allows(WORKER, "$q/orders")).isFalse();
@@ -121,7 +121,7 @@ class AccessTest {
 
     @Test
     void placeholdersConfineEachClient() {
-        Access rules = access(List.of(
+        AccessControl rules = access(List.of(
                 allow(null, "$queue/to-${username}"),
                 new Rule(true, null, "${username}", true, List.of("devices/${clientid}/#"))));
         ClientName pump = new ClientName("pump", "pump");
@@ -141,8 +141,8 @@ class AccessTest {
     @ValueSource(strings = {"", "+", "#", "a/b", "a/", "/"})
     void anUnusableValueGainsNothingAndEscapesNoDenyRule(@Nullable String name) {
         ClientName client = new ClientName(name, "c");
-        Access allowing = access(List.of(allow(null, "d/${username}/#")));
-        Access denying = access(List.of(deny(null, "d/${username}/key"), allow(null, "#")));
+        AccessControl allowing = access(List.of(allow(null, "d/${username}/#")));
+        AccessControl denying = access(List.of(deny(null, "d/${username}/key"), allow(null, "#")));
 
         assertThat(List.of("d/" + name + "/key", "d/a/key", "d//key", "d/${username}/key"))
                 .noneMatch(topic -> allowing.allows(client, topic) || denying.allows(client, topic));
@@ -163,20 +163,20 @@ class AccessTest {
         Listener before =
                 new Listener(Switch.ON, null, 0, 0, required, true, Duration.ZERO, 0, null, Map.of(), List.of());
 
-        assertThat(new Access(before, new Secret("among us")).stillAdmits(WORKER, null))
+        assertThat(new AccessControl(before, new Secret("among us")).stillAdmits(WORKER, null))
                 .isTrue();
         assertThat(access(List.of()).stillAdmits(WORKER, null)).isFalse();
     }
 
     @Test
     void aRuleForNobodyMatchesNoClient() {
-        Access rules = access(List.of(new Rule(true, null, Rule.NOBODY, false, List.of("#"))));
+        AccessControl rules = access(List.of(new Rule(true, null, Rule.NOBODY, false, List.of("#"))));
 
         assertThat(rules.allows(new ClientName(null, Rule.NOBODY), "a")).isFalse();
     }
 
-    private static Access access(List<Rule> rules) {
-        return new Access(
+    private static AccessControl access(List<Rule> rules) {
+        return new AccessControl(
                 new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
                 new Secret("among us"));
     }
@@ -258,7 +258,7 @@ class AccessTest {
                             Map.of("groupLevels", 2, "consumers", MessageQueueSettings.ConsumerType.DEVICES))
                     .named("q", new TopicFilter(random.nextBoolean() ? "d/#" : "d/+/c"));
             String form = List.of("", "$queue/q/", "$share/q/").get(random.nextInt(3));
-            Access access = access(rules);
+            AccessControl access = access(rules);
             if (!(Resolution.of(form + anyFilter.get(), () -> List.of(queue), topic -> access.scopes(WORKER, topic))
                     instanceof Resolution.Granted granted)) {
                 continue;

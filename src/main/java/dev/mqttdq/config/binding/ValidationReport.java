@@ -20,7 +20,7 @@ import org.slf4j.event.Level;
 /**
  * Collects all problems and notices of a candidate configuration, so that no problem hides another. Not thread-safe.
  */
-public final class Findings {
+public final class ValidationReport {
 
     private static final int LONGEST_VALUE = 120;
 

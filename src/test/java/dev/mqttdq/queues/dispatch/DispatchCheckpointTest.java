@@ -2,7 +2,7 @@ package dev.mqttdq.queues.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.message.BridgeMessage;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -14,16 +14,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class SentMarkTest {
+class DispatchCheckpointTest {
 
     @TempDir
     Path directory;
 
-    private SentMark open() {
-        return new SentMark(new DiskCatalog(directory), "q.sent", null);
+    private DispatchCheckpoint open() {
+        return new DispatchCheckpoint(new DiskCatalog(directory), "q.sent", null);
     }
 
-    private static BridgeMessage arrivedAt(long millis) {
+    private static ApplicationMessage arrivedAt(long millis) {
         return QueueFixture.message("x").arrivingAt(millis);
     }
 

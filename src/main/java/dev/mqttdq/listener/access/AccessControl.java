@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
  * level of its first placeholder on.
  */
-public final class Access {
+public final class AccessControl {
 
     private final Listener settings;
     private final Secret ofInstances;
@@ -46,12 +46,12 @@ public final class Access {
      * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own
      *     clients
      */
-    public Access(Listener settings, Secret ofInstances) {
+    public AccessControl(Listener settings, Secret ofInstances) {
         this(settings, ofInstances, null);
     }
 
     /** @param fileUsers null without a password file */
-    public Access(Listener settings, Secret ofInstances, @Nullable PasswordFileUsers fileUsers) {
+    public AccessControl(Listener settings, Secret ofInstances, @Nullable PasswordFileUsers fileUsers) {
         this.fileUsers = fileUsers;
         this.settings = settings;
         this.ofInstances = new Secret("{noop}" + ofInstances.value());

@@ -20,9 +20,9 @@ import org.slf4j.MDC;
  *
  * <p>The senders bound the queue, through their windows, batches and timers.
  */
-public final class EventLoop implements TaskLoop, AutoCloseable {
+public final class SerialLoop implements TaskLoop, AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(EventLoop.class);
+    private static final Logger log = LoggerFactory.getLogger(SerialLoop.class);
 
     private final String name;
     private final LongSupplier nanoTime;
@@ -41,7 +41,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
      * @param name the thread's name, as {@code <bridge>-<role>}
      * @param nanoTime a monotonic clock, as {@link System#nanoTime}
      */
-    public EventLoop(String name, LongSupplier nanoTime) {
+    public SerialLoop(String name, LongSupplier nanoTime) {
 
         this.name = name;
         this.nanoTime = nanoTime;
@@ -56,7 +56,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
      *
      * @param kind the name of the log field for the owner
      */
-    public EventLoop(
+    public SerialLoop(
             ScheduledExecutorService thread,
             String kind,
             String owner,
@@ -72,7 +72,7 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
         executor.execute(() -> this.thread = Thread.currentThread());
     }
 
-    private EventLoop(EventLoop parent) {
+    private SerialLoop(SerialLoop parent) {
         name = parent.name;
         nanoTime = parent.nanoTime;
         executor = parent.executor;
@@ -83,8 +83,8 @@ public final class EventLoop implements TaskLoop, AutoCloseable {
     }
 
     /** A further loop on the same thread, for tasks that must end before those of this one. */
-    public EventLoop child() {
-        return new EventLoop(this);
+    public SerialLoop child() {
+        return new SerialLoop(this);
     }
 
     /** Runs a task soon; drops it when the loop is closed. */
