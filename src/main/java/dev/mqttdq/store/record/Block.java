@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  *
  * All numbers are big-endian. The magic and the checksums let a block be found again in a file whose index is lost.
  *
- * @param records not copied; only {@code length} bytes from {@code from} on belong to this block, and must not change
- * @param starts where each record begins in that array, up to the first with an invalid length
+ * @param records not copied; only the first {@code length} bytes belong to this block and must not change
+ * @param starts where each record begins, up to the first with an invalid length
  */
 public record Block(
         long firstOffset,
@@ -36,7 +36,6 @@ public record Block(
         long writtenAtMillis,
         int count,
         byte[] records,
-        int from,
         int length,
         int[] starts) {
 
@@ -53,14 +52,14 @@ public record Block(
     private static final int HEADER_CRC_AT = 40;
 
     Block(long firstOffset, long startPosition, long writtenAtMillis, int count, byte[] records, int length) {
-        this(firstOffset, startPosition, writtenAtMillis, count, records, 0, length, starts(count, records, 0, length));
+        this(firstOffset, startPosition, writtenAtMillis, count, records, length, starts(count, records, length));
     }
 
-    private static int[] starts(int count, byte[] records, int from, int length) {
+    private static int[] starts(int count, byte[] records, int length) {
         int[] found = new int[count];
-        int end = Math.min(from + length, records.length);
+        int end = Math.min(length, records.length);
         ByteBuffer all = ByteBuffer.wrap(records);
-        int at = from;
+        int at = 0;
         for (int i = 0; i < count; i++) {
             int bodyLength = at <= end - RECORD_HEADER_BYTES ? all.getInt(at) : -1;
             if (bodyLength < RecordCodec.SMALLEST_BYTES || bodyLength > end - at - RECORD_HEADER_BYTES) {
@@ -99,7 +98,7 @@ public record Block(
      * @throws StorageException of kind CORRUPT if an earlier record has an invalid length
      */
     public long position(long offset) {
-        return startPosition + start(offset) - from;
+        return startPosition + start(offset);
     }
 
     private int start(long offset) {
@@ -132,15 +131,15 @@ public record Block(
     }
 
     /**
-     * Adds the intact records of {@code [first, to)} that the map lacks.
+     * Adds the intact records of {@code [from, to)} that the map lacks.
      *
      * @return the error for a record that was skipped because a newer version wrote it; null if there is none
      */
     @Nullable
-    public StorageException collectIntact(long first, long to, Map<Long, StoredRecord> found) {
+    public StorageException collectIntact(long from, long to, Map<Long, StoredRecord> found) {
         StorageException newer = null;
         long end = Math.min(to, firstOffset + starts.length);
-        for (long offset = Math.max(first, firstOffset); offset < end; offset++) {
+        for (long offset = Math.max(from, firstOffset); offset < end; offset++) {
             try {
                 found.putIfAbsent(offset, record(offset));
             } catch (StorageException e) {
@@ -160,18 +159,13 @@ public record Block(
                 shorter.endPosition(),
                 writtenAtMillis,
                 count - shorter.count,
-                Arrays.copyOfRange(records, from + shorter.length, from + length),
+                Arrays.copyOfRange(records, shorter.length, length),
                 length - shorter.length);
     }
 
     /** A copy with these records, the last of which may be truncated. */
     public Block with(byte[] newRecords) {
         return new Block(firstOffset, startPosition, writtenAtMillis, count, newRecords, length);
-    }
-
-    /** The encoded records, which are not to be written to. */
-    public ByteBuffer body() {
-        return ByteBuffer.wrap(records, from, length);
     }
 
     /** The encoded header. */
@@ -193,35 +187,13 @@ public record Block(
      * @throws StorageException of kind CORRUPT if this is not a block
      */
     public static Block read(ByteBuffer source) {
-        Block header = requireHeader(source);
-        byte[] records = new byte[header.length];
-        source.get(records);
-        return header.with(records);
-    }
-
-    /** Like {@link #read}, but the block keeps the buffer's array instead of a copy. That array must never change. */
-    public static Block readShared(ByteBuffer source) {
-        Block header = requireHeader(source);
-        byte[] array = source.array();
-        int from = source.arrayOffset() + source.position();
-        source.position(source.position() + header.length);
-        return new Block(
-                header.firstOffset,
-                header.startPosition,
-                header.writtenAtMillis,
-                header.count,
-                array,
-                from,
-                header.length,
-                starts(header.count, array, from, header.length));
-    }
-
-    private static Block requireHeader(ByteBuffer source) {
         Block header = readHeader(source);
         if (header == null || source.remaining() < header.length) {
             throw corrupt("the block is truncated or its header is corrupt");
         }
-        return header;
+        byte[] records = new byte[header.length];
+        source.get(records);
+        return header.with(records);
     }
 
     /** Whether these are the first eight bytes of a block of any version. */

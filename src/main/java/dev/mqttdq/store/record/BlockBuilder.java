@@ -3,7 +3,6 @@ package dev.mqttdq.store.record;
 import dev.mqttdq.store.Append;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.springframework.util.Assert;
 
 /**
  * Collects records of consecutive offsets. Blocks built from it share its array, which only ever grows at the end, so a
@@ -33,7 +32,6 @@ public final class BlockBuilder {
      * Continues a block in the same array. If several builders do so, only the last may be used.
      */
     public BlockBuilder(Block begun) {
-        Assert.isTrue(begun.from() == 0, "a block inside a page cannot grow");
         this.firstOffset = begun.firstOffset();
         this.startPosition = begun.startPosition();
         this.records = begun.records();

@@ -25,7 +25,7 @@ public record JournalEntry(byte[] bytes) {
                 .putInt(partition)
                 .put(BATCH)
                 .put(batch.header())
-                .put(batch.body())
+                .put(batch.records(), 0, batch.length())
                 .array());
     }
 

@@ -22,14 +22,12 @@ final class BlockType extends BasicDataType<Block> {
 
     @Override
     public void write(WriteBuffer target, Block block) {
-        target.put(block.header()).put(block.body());
+        target.put(block.header()).put(block.records(), 0, block.length());
     }
 
     @Override
     public Block read(ByteBuffer source) {
-        // MVStore reads each page into a new array. Only a slice of its write buffer would be reused.
-        boolean ownsArray = source.hasArray() && source.arrayOffset() == 0;
-        return ownsArray ? Block.readShared(source) : Block.read(source);
+        return Block.read(source);
     }
 
     @Override

@@ -36,7 +36,7 @@ final class EntryBuilder {
         finishBlock();
         ByteBuffer body = ByteBuffer.allocate(
                 finished.stream().mapToInt(Block::encodedBytes).sum());
-        finished.forEach(block -> body.put(block.header()).put(block.body()));
+        finished.forEach(block -> body.put(block.header()).put(block.records(), 0, block.length()));
         return body.array();
     }
 

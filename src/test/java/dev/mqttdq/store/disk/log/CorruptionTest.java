@@ -333,7 +333,7 @@ class CorruptionTest {
         Block block = forged.build(0);
         byte[] payload = ByteBuffer.allocate(block.encodedBytes())
                 .put(block.header())
-                .put(block.body())
+                .put(block.records(), 0, block.length())
                 .array();
         byte[] newer = payload.clone();
         newer[7] = 2;

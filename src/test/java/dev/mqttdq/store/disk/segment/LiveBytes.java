@@ -31,7 +31,9 @@ public final class LiveBytes {
                     new MVMap.Builder<Long, Block>()
                             .keyType(LongDataType.INSTANCE)
                             .valueType(new BlockType()));
-            return blocks.values().stream().map(block -> block.body().slice()).toList();
+            return blocks.values().stream()
+                    .map(block -> ByteBuffer.wrap(block.records()))
+                    .toList();
         }
     }
 }
