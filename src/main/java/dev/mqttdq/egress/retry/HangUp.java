@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.retry;
 
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The history of a message that was alone in flight when its connection ended. Times are monotonic.
@@ -38,9 +39,15 @@ public record HangUp(
      */
     public record Evidence(long firstNanos, long failingNanos, long clockNanos, int attempts) {
 
-        /** A timeout says nothing about the message, so only the time between two closes by the peer counts. */
-        Evidence plus(boolean byRemote, boolean earlierByRemote, long clock) {
-            long added = byRemote && earlierByRemote ? Math.max(0, clock - clockNanos) : 0;
+        /**
+         * A timeout says nothing about the message, so only the time between two closes by the peer counts. The clock
+         * can jump by more than that, when it catches up on an outage of an unstable link.
+         */
+        Evidence plus(boolean byRemote, @Nullable HangUp earlier, long clock, long now) {
+            long added = 0;
+            if (byRemote && earlier != null && earlier.byRemote) {
+                added = Math.max(0, Math.min(clock - clockNanos, now - earlier.lastNanos));
+            }
             return new Evidence(firstNanos, failingNanos + added, clock, byRemote ? attempts + 1 : attempts);
         }
     }

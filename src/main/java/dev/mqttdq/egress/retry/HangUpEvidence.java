@@ -148,7 +148,7 @@ public final class HangUpEvidence {
         HangUp.Evidence evidence = earlier == null || earlier.offset() != attempt.offset()
                 ? new HangUp.Evidence(now, 0, clock, 0)
                 : earlier.evidence();
-        evidence = evidence.plus(byRemote, earlier != null && earlier.byRemote(), clock);
+        evidence = evidence.plus(byRemote, earlier, clock, now);
         longestAttemptNanos =
                 Math.max(retrySlots.parkedTopics() == 0 ? 0 : longestAttemptNanos, now - attempt.sentAtNanos());
         long untilTimeout = byRemote ? nanosUntilTimeout(evidence, timeout, keepsDeadLetters, now) : Long.MAX_VALUE;

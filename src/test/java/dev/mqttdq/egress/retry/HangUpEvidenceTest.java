@@ -184,6 +184,23 @@ class HangUpEvidenceTest {
     }
 
     @Test
+    void anOutageBeforeTheFirstAttemptDoesNotCount() {
+        timeout = ofSeconds(20);
+        // The link is unstable, so that its next short outage counts as working time.
+        close(0, 1);
+        now += 10 * SECOND;
+        policy.outage(now);
+        now += 30 * SECOND;
+        hangUp("a");
+        policy.accepted(++now);
+
+        now += 2 * SECOND;
+        assertThat(hangUp("a")).isEqualTo(Kind.INTERRUPTED_ALONE);
+        now += 18 * SECOND;
+        assertThat(hangUp("a")).isEqualTo(Kind.POISON);
+    }
+
+    @Test
     void aTimeoutOfZeroNeverExpires() {
         timeout = Duration.ZERO;
         hangUp("a");
