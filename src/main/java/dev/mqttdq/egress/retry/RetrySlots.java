@@ -59,7 +59,7 @@ public final class RetrySlots {
             if (!ready || !bridges.hasTurn(this, now) || !senders.hasTurn(sender, now)) {
                 return null;
             }
-            bridges.leave(this);
+            bridges.use(this, now);
             postpone(now);
         }
         senders.leave(sender);

@@ -240,6 +240,16 @@ class HangUpEvidenceTest {
     }
 
     @Test
+    void aBridgeAwaitsTheOutcomeOfAnothersRetryOnTheirConnection() {
+        hangUp("a");
+        now += SECOND;
+        bridges.use("other", now);
+
+        assertThat(retryAfter(0, "one")).isNull();
+        assertThat(retryAfter(1, "one")).isEqualTo("a");
+    }
+
+    @Test
     void aSenderWithoutATokenKeepsItsPlaceForTwoSeconds() {
         hangUp("a");
         now += SECOND;
