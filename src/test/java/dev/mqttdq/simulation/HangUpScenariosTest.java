@@ -395,9 +395,10 @@ class HangUpScenariosTest {
         site.restrictions.denies = topic -> true;
         start(seed, 20, "");
         publish(20, 4, ofSeconds(10));
+        // By chance, a dozen attempts in a row can reach dead nodes.
+        site.runUntil(ofMinutes(15), () -> counts().retriedByReason().containsKey("reason_code"));
 
         assertThat(counts().publish()).isZero();
-        assertThat(counts().retriedByReason()).containsKey("reason_code");
     }
 
     @ParameterizedTest
