@@ -24,7 +24,7 @@ import org.springframework.util.FileSystemUtils;
  * service and for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as
  * {@code KBIT:RTT_MS}, {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
  * {@code retained [LINES...]} for the {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the
- * {@link FlappingLinkBench} and the {@link ReconnectStormBench}, {@code storms [SECONDS]} for only the latter, or
+ * {@link FlappingLinkBench}, {@code storms [SECONDS]} for the {@link ReconnectStormBench}, or
  * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
@@ -55,9 +55,9 @@ final class LinkBench {
         List<String> rest = Stream.of(args).skip(1).toList();
         if (args.length > 0 && args[0].equals("flapping")) {
             FlappingLinkBench.print(rest.isEmpty() ? 120 : Integer.parseInt(rest.get(0)));
-            System.out.println();
+            return;
         }
-        if (args.length > 0 && List.of("flapping", "storms").contains(args[0])) {
+        if (args.length > 0 && args[0].equals("storms")) {
             ReconnectStormBench.print(rest.isEmpty() ? 180 : Integer.parseInt(rest.get(0)));
             return;
         }
