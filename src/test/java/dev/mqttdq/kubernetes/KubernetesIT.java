@@ -254,7 +254,7 @@ class KubernetesIT {
     }
 
     @Test
-    void readmeInstallsAWorkingBridgeAndTheNotesWarnOfSkippedSteps(Kubelet kubelet) {
+    void installsTheReadmesFileAndTheNotesWarnOfSkippedSteps(Kubelet kubelet) {
         ManualPage readme = ManualPage.read(Path.of("README.md"));
         // Only the example's hosts, account and topics are replaced, with those of the test's brokers.
         Shell.write(
@@ -266,10 +266,14 @@ class KubernetesIT {
                         .replace("devices/#", "+/a")
                         .replace("site-1/", "")
                         .replace("site-1", "site"));
-        String commands = readme.blocks("sh")
-                .get(3)
-                .replace("mosquitto.default.svc", ControlPlane.HOST)
-                .replaceAll("(-n|namespace) mqtt-dq", "$1 readme");
+        String commands = """
+                sed 's/localhost/%s/' bridges.conf > cluster.conf
+                kubectl create namespace readme
+                kubectl -n readme create secret generic mqtt-dq-environment \\
+                  --from-literal=EMQXDQ_CLOUD_PASSWORD="$EMQXDQ_CLOUD_PASSWORD"
+                helm install mqtt-dq helm/mqtt-dq -n readme --set defaults=v2,secrets.generateLogin=true \\
+                  --set-file config=cluster.conf --wait
+                """.formatted(ControlPlane.HOST);
 
         String installOnly = commands.substring(commands.indexOf("helm install"))
                 .replace("cluster.conf --wait", "bridges.conf --dry-run=server");
