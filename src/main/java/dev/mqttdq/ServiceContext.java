@@ -73,6 +73,11 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
         getBean(Flows.class).whileUnchanged(() -> super.finishBeanFactoryInitialization(factory));
     }
 
+    @Override
+    protected void finishRefresh() {
+        getBean(Flows.class).whileSpringStarts(super::finishRefresh);
+    }
+
     private void startDataPath() {
         Configuration configuration = getBean(ActiveConfiguration.class).current();
         // With Kafka, other instances serve meanwhile.

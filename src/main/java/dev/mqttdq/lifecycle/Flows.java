@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
@@ -21,6 +22,7 @@ import org.springframework.integration.dsl.IntegrationFlow;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistrationBuilder;
+import org.springframework.integration.endpoint.AbstractEndpoint;
 import org.springframework.integration.endpoint.MessageProducerSupport;
 import org.springframework.integration.graph.Graph;
 import org.springframework.integration.graph.IntegrationGraphServer;
@@ -44,6 +46,9 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     private final ListenerSources listenerSources = new ListenerSources();
     /** Part of each ID, because an ID whose registration has failed cannot be reused. */
     private long generation;
+
+    /** The flows that {@link #whileSpringStarts} still has to destroy. Null at any other time. */
+    private @Nullable List<IntegrationFlowRegistration> removedDuringStart;
 
     private volatile boolean closing;
 
@@ -154,6 +159,16 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         if (closing) {
             // Removing a bean visits all others, which would delay the shutdown of many queues.
             flow.stop();
+        } else if (removedDuringStart != null) {
+            // Spring would start the stopped adapter again.
+            for (Object component :
+                    flow.getIntegrationFlow().getIntegrationComponents().keySet()) {
+                if (component instanceof AbstractEndpoint endpoint) {
+                    endpoint.setAutoStartup(false);
+                }
+            }
+            flow.stop();
+            removedDuringStart.add(flow);
         } else {
             flow.destroy();
         }
@@ -168,6 +183,22 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     /** Delays all changes during a task. Flows are beans, which must not be added while Spring creates the others. */
     public synchronized void whileUnchanged(Runnable task) {
         task.run();
+    }
+
+    /**
+     * Keeps the beans of removed flows during a task, because Spring fails if a bean disappears while it lists those to
+     * start. A removal must not wait instead: if a start fails, the task itself waits for the bridges to stop.
+     */
+    public void whileSpringStarts(Runnable task) {
+        List<IntegrationFlowRegistration> removed = new ArrayList<>();
+        synchronized (this) {
+            removedDuringStart = removed;
+        }
+        task.run();
+        synchronized (this) {
+            removedDuringStart = null;
+            removed.forEach(this::remove);
+        }
     }
 
     @Override

@@ -3,12 +3,15 @@ package dev.mqttdq.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ingress.PartitionChannel;
+import dev.mqttdq.startup.StartStep;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.context.LifecycleProcessor;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.integration.channel.DirectChannel;
@@ -54,6 +57,26 @@ class FlowsTest {
         flows.remove(flow);
 
         assertThat(drawn()).doesNotContain(flow.getId() + "-partition-1");
+    }
+
+    @Test
+    void aFlowCanBeRemovedWhileSpringListsTheBeansToStart() {
+        AtomicReference<IntegrationFlowRegistration> flow = new AtomicReference<>();
+        // Spring creates this bean in the middle of its list.
+        context.registerBean("remover", StartStep.class, () -> {
+            flows.remove(flow.get());
+            return new StartStep(0, () -> {});
+        });
+        MessageProducerSupport adapter = new MessageProducerSupport() {};
+        flow.set(flows.inbound("old-orphan-in", adapter, List.of(new PartitionChannel((message, to) -> true))));
+        flow.get().start();
+
+        flows.whileSpringStarts(() -> {
+            context.getBean(LifecycleProcessor.class).onRefresh();
+            assertThat(adapter.isRunning()).isFalse();
+        });
+
+        assertThat(context.getBeanDefinitionNames()).noneMatch(name -> name.startsWith("old-orphan-in"));
     }
 
     @Test
