@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.RequiresPrograms;
@@ -92,8 +93,9 @@ class ChartMemoryIT {
         int listener = Ports.free();
         Script.run("head -c $1 /dev/urandom >\"$2/payload\"", PAYLOAD_BYTES_PER_MIB * limitMib, directory);
         CertificateAuthority authority = CertificateAuthority.create(directory, "brokers");
-        try (Mosquitto local = startBroker(authority);
-                Mosquitto cloud = startBroker(authority);
+        KeyPairFiles certificate = authority.issue("127.0.0.1");
+        try (Mosquitto local = startBroker(certificate);
+                Mosquitto cloud = startBroker(certificate);
                 ServiceProcess service = serviceLike(container(), limitMib)
                         .config("""
                         defaults = v2
@@ -132,8 +134,8 @@ class ChartMemoryIT {
         }
     }
 
-    private static Mosquitto startBroker(CertificateAuthority authority) {
-        Mosquitto broker = Mosquitto.builder().tls(authority.issue("127.0.0.1")).build();
+    private static Mosquitto startBroker(KeyPairFiles certificate) {
+        Mosquitto broker = Mosquitto.builder().tls(certificate).build();
         broker.start();
         return broker;
     }

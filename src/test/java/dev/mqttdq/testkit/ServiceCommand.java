@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -168,7 +169,8 @@ final class ServiceCommand {
             service.status().awaitOk("up");
             service.json("/bridges");
             service.management("/actuator/prometheus");
-            service.terminate();
+            // Java writes the archive as it exits, which can take over a minute beside other tests.
+            service.terminate(Duration.ofMinutes(5));
         }
         if (Files.notExists(archive)) {
             throw new IOException("Java wrote no class-data archive; see target/service-logs/" + name + ".log");

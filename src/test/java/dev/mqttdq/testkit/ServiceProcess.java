@@ -189,6 +189,10 @@ public final class ServiceProcess implements AutoCloseable {
         return Signals.terminate(process);
     }
 
+    void terminate(Duration timeout) {
+        Signals.terminate(process, timeout);
+    }
+
     /** The exit code of a process that ends by itself. */
     public int awaitExit() {
         return Signals.await(process);

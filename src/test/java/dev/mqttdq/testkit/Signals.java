@@ -2,10 +2,13 @@ package dev.mqttdq.testkit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Signals to a process that the test started. */
 final class Signals {
+
+    private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(1);
 
     private Signals() {}
 
@@ -25,16 +28,24 @@ final class Signals {
 
     /** Sends SIGTERM, and returns the exit code. */
     static int terminate(Process process) {
+        return terminate(process, EXIT_TIMEOUT);
+    }
+
+    static int terminate(Process process, Duration timeout) {
         process.destroy();
-        return await(process);
+        return await(process, timeout);
     }
 
     /** Waits for the exit code. A process that does not exit within a minute is killed and reported. */
     static int await(Process process) {
+        return await(process, EXIT_TIMEOUT);
+    }
+
+    private static int await(Process process, Duration timeout) {
         try {
-            if (!process.waitFor(60, TimeUnit.SECONDS)) {
+            if (!process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new AssertionError("did not end within a minute: " + process.info());
+                throw new AssertionError("did not end within " + timeout.toSeconds() + " s: " + process.info());
             }
             return process.exitValue();
         } catch (InterruptedException e) {
