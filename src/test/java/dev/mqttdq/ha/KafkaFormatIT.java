@@ -141,7 +141,8 @@ class KafkaFormatIT {
                 "afc57e35",
                 "5de791fe",
                 "5d338352",
-                "c13f3419"
+                "c13f3419",
+                "6fdeb241"
             })
     @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
