@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restored retained messages, with the production bridges in virtual time. */
@@ -165,6 +166,36 @@ class RetainedScenariosTest {
 
         assertThat(site.local.values("state/a")).containsExactly("from the cloud");
         assertThat(site.local.values("state/b")).containsExactly("from the site");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            enable = true         | remote_topic = "new/${topic}" | new/state/a
+            enable = true         | strip_prefix = state/         | a
+            remote_retain = false | remote_retain = "${retain}"   | state/a
+            """)
+    void anEditAfterWhichTheRemoteLacksTheStatesRestoresThem(String before, String after, String topic) {
+        site.start(UP + "bridges.up { " + before + " }");
+        site.local.retain(1, "state/a", "on");
+        site.run();
+
+        site.reload(UP + "bridges.up { " + after + " }");
+        site.run();
+
+        assertThat(site.cloud.published(topic))
+                .filteredOn(ModelBroker.Publication::retain)
+                .hasSize(1);
+    }
+
+    @Test
+    void anotherEditRestoresNothing() {
+        site.local.retain(1, "state/a", "on");
+        site.start(UP);
+
+        site.reload(UP + "bridges.up.max_publish_rate = 100");
+        site.run();
+
+        assertThat(site.cloud.values("#")).containsExactly("on");
     }
 
     @Test

@@ -7,8 +7,9 @@ import java.util.List;
  * once a second.
  *
  * <p>A restore is due after each connect to the remote, because a clean session cannot tell whether the remote
- * restarted. It is also due after each gap in the subscription, which may have missed a QoS 0 update. While reconnects
- * continue, the pause between restores grows, so that they do not crowd out new messages.
+ * restarted. It is also due after each gap in the subscription, which may have missed a QoS 0 update, and after an edit
+ * of the remote topics. While reconnects continue, the pause between restores grows, so that they do not crowd out new
+ * messages.
  *
  * <p>A two-way bridge waits until the opposite bridges have forwarded what the remote has, so that its copies are up to
  * date. A bridge with a gap goes before one without. If both have one, the bridge with precedence goes first.
@@ -36,6 +37,7 @@ final class RestoreSchedule {
      * The totals of a bridge.
      *
      * @param epoch changes with each gap in the subscription; 0 before the first subscription
+     * @param edits changes of the settings after which the remote lacks the retained messages
      * @param poisonMessages messages dropped because the remote closed the connection on them
      */
     record Totals(
@@ -43,6 +45,7 @@ final class RestoreSchedule {
             boolean connected,
             long epoch,
             long reconnects,
+            long edits,
             long failedConnects,
             long poisonMessages,
             long arrivals,
@@ -61,7 +64,7 @@ final class RestoreSchedule {
     }
 
     private final String precedence;
-    private Totals now = new Totals(false, false, 0, 0, 0, 0, 0, 0, 0);
+    private Totals now = new Totals(false, false, 0, 0, 0, 0, 0, 0, 0, 0);
     private Totals restored = now;
     private int quietChecks;
     private int receivingChecks;
@@ -141,7 +144,8 @@ final class RestoreSchedule {
      * @param afterReconnects false if only a gap calls for a restore
      */
     boolean beginIfDue(boolean afterReconnects, List<Progress> opposite) {
-        boolean due = hasGap() || (afterReconnects && now.reconnects() != restored.reconnects());
+        boolean edited = now.edits() != restored.edits();
+        boolean due = hasGap() || edited || (afterReconnects && now.reconnects() != restored.reconnects());
         dueChecks = due ? dueChecks + 1 : 0;
         boolean mayBePoison =
                 !hasGap() && !hadOutage() && checksSinceReconnect < SETTLED_CHECKS && dueChecks < STABLE_CHECKS;
@@ -157,6 +161,7 @@ final class RestoreSchedule {
         }
         // A retained poison message causes reconnects, and would be restored endlessly.
         justRequested = restored.epoch() == 0
+                || edited
                 || now.reconnects() == restored.reconnects()
                 || now.poisonMessages() == restored.poisonMessages()
                 || hadOutage();

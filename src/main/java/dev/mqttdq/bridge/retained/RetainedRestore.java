@@ -2,6 +2,7 @@ package dev.mqttdq.bridge.retained;
 
 import dev.mqttdq.bridge.retained.RestoreSchedule.Progress;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.ingress.IngressAdapter;
@@ -61,6 +62,9 @@ public final class RetainedRestore implements RetainedReplay.Policy {
      */
     private final AtomicLong suspectedGaps = new AtomicLong();
 
+    /** Edits after which the remote lacks the retained messages. */
+    private final AtomicLong edits = new AtomicLong();
+
     private volatile long checkedGaps;
     private volatile BridgeSettings settings;
     private volatile TwoWayBridges twoWay = TwoWayBridges.NONE;
@@ -73,6 +77,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private long newSessionsAtRemote;
     private long lastEpoch = 1;
     private long lastReconnects;
+    private long lastEdits;
     private boolean wasPoisonSuspected;
     private long lastRemoved;
     private long removedSuspects;
@@ -103,7 +108,14 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     }
 
     public void reconfigure(BridgeSettings next) {
+        BridgeSettings before = settings;
         settings = next;
+        boolean movesTopics = !next.remoteTopic().equals(before.remoteTopic())
+                || !Objects.equals(next.stripPrefix(), before.stripPrefix());
+        boolean beginsToRetain = before.remoteRetain() == RetainRule.FALSE && next.remoteRetain() != RetainRule.FALSE;
+        if (movesTopics || beginsToRetain) {
+            edits.incrementAndGet();
+        }
     }
 
     private void findOpposite() {
@@ -130,7 +142,8 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         long suspected = suspectedGaps.get();
         RestoreSchedule.Totals totals = totals(source, connectors, reconnects, suspected);
         boolean reconnected = totals.reconnects() != lastReconnects;
-        if (reconnected || ingress.epoch().number() > lastEpoch) {
+        if (reconnected || totals.edits() != lastEdits || ingress.epoch().number() > lastEpoch) {
+            lastEdits = totals.edits();
             lastEpoch = Math.max(lastEpoch, ingress.epoch().number());
             lastReconnects = totals.reconnects();
             forwarded.clear();
@@ -165,6 +178,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 connectors.stream().allMatch(ConnectorSnapshot::connected),
                 epoch == 0 ? 0 : epoch + suspected,
                 reconnects,
+                settings.restoreRetained() ? edits.get() : 0,
                 failedConnects.getAsLong(),
                 countPoisonMessages(connectors),
                 ingress.arrivals(),

@@ -95,7 +95,7 @@ class RestoreScheduleTest {
 
     private boolean check(Progress... opposite) {
         schedule.observe(new Totals(
-                true, true, epoch, reconnects, failedConnects, poisonMessages, arrivals, arrivals, dequeued));
+                true, true, epoch, reconnects, 0, failedConnects, poisonMessages, arrivals, arrivals, dequeued));
         return schedule.beginIfDue(true, List.of(opposite));
     }
 }
