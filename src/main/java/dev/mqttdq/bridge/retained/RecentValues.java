@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge.retained;
 
+import dev.mqttdq.message.RecentTopics;
 import java.util.zip.CRC32C;
 
 /** The last payload of the most recently used topics, as checksums. Thread-safe. */
@@ -8,71 +9,49 @@ final class RecentValues {
     private static final long ANY_VALUE = -1;
     private static final long REMOVED = -2;
 
-    private final int topics;
-    private LongTable current = new LongTable();
-    private LongTable previous = new LongTable();
+    private final RecentTopics values;
 
     /** @param topics how many of the last topics it keeps at least; it keeps at most twice as many */
     RecentValues(int topics) {
-        this.topics = topics;
+        values = new RecentTopics(topics);
     }
 
     void put(String topic, byte[] payload) {
-        put(hash(topic), checksum(payload));
+        put(topic, checksum(payload));
     }
 
     /** Makes the topic match every payload from now on. */
     void putAny(String topic) {
-        put(hash(topic), ANY_VALUE);
+        put(topic, ANY_VALUE);
     }
 
-    private synchronized void put(long topic, long value) {
-        store(topic, get(topic) == ANY_VALUE ? ANY_VALUE : value);
+    private synchronized void put(String topic, long value) {
+        values.put(topic, get(topic) == ANY_VALUE ? ANY_VALUE : value);
     }
 
-    private void store(long topic, long value) {
-        if (current.size() == topics && current.get(topic) == LongTable.MISSING) {
-            previous = current;
-            current = new LongTable();
-        }
-        current.put(topic, value);
-    }
-
-    private long get(long topic) {
-        long value = current.get(topic);
-        value = value == LongTable.MISSING ? previous.get(topic) : value;
-        return value == REMOVED ? LongTable.MISSING : value;
+    private long get(String topic) {
+        long value = values.get(topic);
+        return value == REMOVED ? RecentTopics.MISSING : value;
     }
 
     synchronized void remove(String topic) {
-        long hash = hash(topic);
-        if (get(hash) != LongTable.MISSING) {
-            store(hash, REMOVED);
+        if (get(topic) != RecentTopics.MISSING) {
+            values.put(topic, REMOVED);
         }
     }
 
     synchronized void clear() {
-        current = new LongTable();
-        previous = new LongTable();
+        values.clear();
     }
 
     synchronized boolean matches(String topic, byte[] payload) {
-        long value = get(hash(topic));
-        return value != LongTable.MISSING && (value == ANY_VALUE || value == checksum(payload));
+        long value = get(topic);
+        return value != RecentTopics.MISSING && (value == ANY_VALUE || value == checksum(payload));
     }
 
     /** Whether the topic is known with another payload. */
     synchronized boolean differs(String topic, byte[] payload) {
-        return get(hash(topic)) != LongTable.MISSING && !matches(topic, payload);
-    }
-
-    /** FNV-1a; {@link String#hashCode} collides too often among similar topics. */
-    private static long hash(String topic) {
-        long hash = 0xcbf29ce484222325L;
-        for (int i = 0; i < topic.length(); i++) {
-            hash = (hash ^ topic.charAt(i)) * 0x100000001b3L;
-        }
-        return hash;
+        return get(topic) != RecentTopics.MISSING && !matches(topic, payload);
     }
 
     /** Always positive. */

@@ -1,4 +1,4 @@
-package dev.mqttdq.bridge.retained;
+package dev.mqttdq.message;
 
 /** A hash table of {@code long} values, at 21 to 43 bytes per entry. Entries are never removed. Not thread-safe. */
 final class LongTable {

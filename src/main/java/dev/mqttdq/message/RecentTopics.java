@@ -1,0 +1,46 @@
+package dev.mqttdq.message;
+
+/** A number for each of the most recently written topics, in bounded memory. Not thread-safe. */
+public final class RecentTopics {
+
+    /** What {@link #get} returns for an unknown topic; it cannot be stored. */
+    public static final long MISSING = LongTable.MISSING;
+
+    private final int topics;
+    private LongTable current = new LongTable();
+    private LongTable previous = new LongTable();
+
+    /** @param topics how many of the last topics it keeps at least; it keeps at most twice as many */
+    public RecentTopics(int topics) {
+        this.topics = topics;
+    }
+
+    public long get(String topic) {
+        long hash = hash(topic);
+        long value = current.get(hash);
+        return value == MISSING ? previous.get(hash) : value;
+    }
+
+    public void put(String topic, long value) {
+        long hash = hash(topic);
+        if (current.size() == topics && current.get(hash) == MISSING) {
+            previous = current;
+            current = new LongTable();
+        }
+        current.put(hash, value);
+    }
+
+    public void clear() {
+        current = new LongTable();
+        previous = new LongTable();
+    }
+
+    /** FNV-1a; {@link String#hashCode} collides too often among similar topics. */
+    private static long hash(String topic) {
+        long hash = 0xcbf29ce484222325L;
+        for (int i = 0; i < topic.length(); i++) {
+            hash = (hash ^ topic.charAt(i)) * 0x100000001b3L;
+        }
+        return hash;
+    }
+}
