@@ -90,8 +90,8 @@ class ArchitectureTest {
             Map.entry(
                     "ingress.session.stored",
                     List.of("LocalSubscription", "Selection", "SessionCallbacks", "SessionStore")),
-            Map.entry("egress.feed", List.of("DeliveryProblem", "SendGate", "SendingContext")),
-            Map.entry("egress.send", List.of("RemotePublisher")),
+            Map.entry("egress.feed", List.of("DeliveryProblem", "RetainedOrder", "SendGate", "SendingContext")),
+            Map.entry("egress.send", List.of("RemotePublisher", "RemoteTopics")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),
             Map.entry("queues.dispatch", List.of("CloseCause", "QueueSubscriptions", "QueueTopic")),

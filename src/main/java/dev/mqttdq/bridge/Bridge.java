@@ -137,6 +137,7 @@ final class Bridge implements RunningUnit {
                 runtime,
                 context.flows(),
                 now -> counters.sending(
+                        this::currentSettings,
                         partitions.deadLetters(),
                         node,
                         context.links(),
@@ -235,7 +236,9 @@ final class Bridge implements RunningUnit {
 
     /** Applies a change of the settings that are read for each message. */
     void reconfigure(BridgeSettings next) {
+        BridgeSettings before = currentSettings;
         currentSettings = next;
+        counters.reconfigure(before, next);
         connectors().reconfigure(next);
         partitions.reconfigure(next);
         if (restore != null) {

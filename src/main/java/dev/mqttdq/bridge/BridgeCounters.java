@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.bridge.status.ArrivalFieldWatch;
 import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BatchWatch;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
@@ -13,6 +14,7 @@ import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
@@ -30,6 +32,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -38,6 +41,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +73,8 @@ final class BridgeCounters {
     private final MeterRegistry registry;
     private final SourceMonitor source;
     private final BatchWatch batchWatch;
+    private final ArrivalFieldWatch arrivalFields;
+    private final RetainedOrder retainedOrder = new RetainedOrder();
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
@@ -78,6 +84,7 @@ final class BridgeCounters {
         this.registry = registry;
         source = new SourceMonitor(bridge, nanoTime);
         batchWatch = new BatchWatch(bridge, source.registry());
+        arrivalFields = new ArrivalFieldWatch(source.registry(), nanoTime);
         enqueue = timer("mqtt_dq_enqueue_latency", "Latency from receiving a message to storing it", bridge);
         publish = timer("mqtt_dq_publish_latency", "Latency from publishing a message to its acknowledgement", bridge);
     }
@@ -107,6 +114,14 @@ final class BridgeCounters {
     void clearOwnWarnings() {
         source.registry().clear(WarningKind.TASK_FAILED);
         batchWatch.reset();
+        arrivalFields.reset();
+    }
+
+    /** The settings that are read for each message have changed. */
+    void reconfigure(BridgeSettings before, BridgeSettings next) {
+        if (!Objects.equals(before.arrival(), next.arrival())) {
+            arrivalFields.reset();
+        }
     }
 
     DeliveryTap tap() {
@@ -142,7 +157,20 @@ final class BridgeCounters {
         completeIfFollowed(message, TestMessage::taken, latency);
     }
 
+    private void countArrivalField(ApplicationMessage message, boolean added, BridgeSettings settings) {
+        if (message.payload().length == 0 || TestMessage.isAny(message.payload()) || settings.arrivalField() == null) {
+            return;
+        }
+        if (added) {
+            arrivalFields.added();
+        } else {
+            arrivalFields.skipped(settings.arrivalWrap() != null);
+        }
+    }
+
+    /** @param settings the current ones */
     SendingContext sending(
+            Supplier<BridgeSettings> settings,
             DeadLetters deadLetters,
             @Nullable String node,
             RemoteLinks links,
@@ -160,7 +188,9 @@ final class BridgeCounters {
                 gate,
                 this::batches,
                 systemClock,
-                delivered);
+                delivered,
+                (message, added) -> countArrivalField(message, added, settings.get()),
+                retainedOrder);
     }
 
     void batches(BatchStats more) {
@@ -206,7 +236,8 @@ final class BridgeCounters {
                         queue.publish(),
                         queue.drop(),
                         DropReason.ofBridges().stream().collect(Collectors.toMap(DropReason::label, queue::drop)),
-                        retries),
+                        retries,
+                        arrivalFields.skippedTotal()),
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),

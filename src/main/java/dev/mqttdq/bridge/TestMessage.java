@@ -10,9 +10,20 @@ import java.util.concurrent.CompletableFuture;
 /** A message that tests a bridge end to end, identified by its unique payload. Thread-safe. */
 public final class TestMessage {
 
-    private final byte[] payload = ("test of mqtt-dq " + UUID.randomUUID()).getBytes(StandardCharsets.UTF_8);
+    /** Starts the payload of every test message. */
+    public static final String PREFIX = "test of mqtt-dq ";
+
+    private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.UTF_8);
+
+    private final byte[] payload = (PREFIX + UUID.randomUUID()).getBytes(StandardCharsets.UTF_8);
     private final CompletableFuture<Duration> stored = new CompletableFuture<>();
     private final CompletableFuture<Duration> taken = new CompletableFuture<>();
+
+    /** Whether the payload is that of any test, also of another instance. */
+    static boolean isAny(byte[] payload) {
+        int length = PREFIX_BYTES.length;
+        return payload.length > length && Arrays.equals(payload, 0, length, PREFIX_BYTES, 0, length);
+    }
 
     boolean is(ApplicationMessage message) {
         return Arrays.equals(message.payload(), payload);

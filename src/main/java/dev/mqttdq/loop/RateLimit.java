@@ -22,6 +22,11 @@ public final class RateLimit {
         return interval == 0 ? Duration.ZERO : acquireOne(nowNanos);
     }
 
+    /** Returns a permit that was not used. */
+    public synchronized void release() {
+        next -= interval;
+    }
+
     /** Counts a message that is already sent, and returns the time until the next one may follow. */
     public synchronized Duration charge(long nowNanos) {
         if (!acquireOne(nowNanos).isZero()) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.message;
 
+import java.time.Instant;
 import java.time.InstantSource;
 
 /**
@@ -14,6 +15,9 @@ public interface AgeClock extends InstantSource {
     /** The time of the stamp if the system clock was right when its run ended. Never after {@link #corrected}. */
     long presumed(long stamp);
 
+    /** The stamp by the system clock. Only a step or a setback of that clock changes the result. */
+    Instant toWallTime(long stamp);
+
     /** Any other clock has no corrections. */
     static long corrected(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.corrected(stamp) : stamp;
@@ -21,5 +25,11 @@ public interface AgeClock extends InstantSource {
 
     static long presumed(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.presumed(stamp) : stamp;
+    }
+
+    static long toWallMillis(InstantSource clock, long stamp) {
+        return clock instanceof AgeClock correcting
+                ? correcting.toWallTime(stamp).toEpochMilli()
+                : stamp;
     }
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.message;
 
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -86,6 +87,24 @@ public record ApplicationMessage(
         List<UserProperty> all = new ArrayList<>(properties.userProperties());
         all.add(new UserProperty(ARRIVED_AT, arrival.toString()));
         return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
+    }
+
+    /** The time in an earlier bridge's {@link #ARRIVED_AT}. Any publisher can set it, so it may be no time at all. */
+    public long firstArrivalMillis(long otherwise) {
+        for (UserProperty property : properties.userProperties()) {
+            if (property.key().equals(ARRIVED_AT)) {
+                try {
+                    return Instant.parse(property.value()).toEpochMilli();
+                } catch (DateTimeException | ArithmeticException notATime) {
+                    return otherwise;
+                }
+            }
+        }
+        return otherwise;
+    }
+
+    public ApplicationMessage withPayload(byte[] other) {
+        return new ApplicationMessage(topic, other, qos, retain, arrivedAtMillis, properties);
     }
 
     /**

@@ -36,7 +36,6 @@ public final class TopicTemplate {
     private final List<Part> parts = new ArrayList<>();
     private final String textAfter;
 
-    /** The highest single level, which every topic needs; 0 if there is none. */
     private final int requiredLevel;
 
     /** @param value the template as configured */
@@ -68,6 +67,16 @@ public final class TopicTemplate {
     /** Whether a topic can have too few levels for it. */
     public boolean requiresLevels() {
         return requiredLevel > 1;
+    }
+
+    /** The number of levels that a topic needs; 0 if any will do. */
+    public int requiredLevel() {
+        return requiredLevel;
+    }
+
+    /** Whether this level of a topic appears in the result. */
+    public boolean keepsLevel(int level) {
+        return parts.stream().anyMatch(part -> part.toEnd ? part.level <= level : part.level == level);
     }
 
     /** Whether it uses only some levels of a topic, or rearranges them. */

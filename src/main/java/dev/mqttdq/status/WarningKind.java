@@ -44,6 +44,7 @@ public enum WarningKind implements Labelled {
     UNSUBSCRIBE_PENDING(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
     LEGACY_PROTOCOL(Effect.NOTICE, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     LOSS_UNOBSERVABLE(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
+    ARRIVAL_FIELD_SKIPPED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.HOURLY),
     BATCH_OVERHEAD(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.DAILY),
 
     // The connections to a broker

@@ -29,6 +29,10 @@ public record Append(ApplicationMessage message, @Nullable String key, AppendLis
         return key != null && key.startsWith(REPLAYED);
     }
 
+    public static boolean isResent(@Nullable String key) {
+        return RESENT.equals(StreamKeys.withoutStream(key));
+    }
+
     /** When a message first reached the bridge, which for a replayed one is before it was stored. */
     public static long originalArrival(StoredMessage stored) {
         String key = isReplayed(stored.key()) ? StreamKeys.withoutStream(stored.key()) : null;

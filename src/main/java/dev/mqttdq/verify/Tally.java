@@ -1,5 +1,6 @@
 package dev.mqttdq.verify;
 
+import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.response.Verification;
 import java.util.HashMap;
@@ -7,10 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Matches arrivals with the probe's messages by payload, and ignores all other messages. Thread-safe. */
 final class Tally {
+
+    /** With {@code arrival_wrap}, the probe's text is the last value of a JSON object. */
+    private static final Pattern WRAPPED = Pattern.compile(":\"(" + TestMessage.PREFIX + "[^\"]*)\"}$");
 
     private final LongSupplier nanoTime;
     private final Map<String, Long> publishedAt = new HashMap<>();
@@ -25,7 +31,9 @@ final class Tally {
         publishedAt.put(payload, nanoTime.getAsLong());
     }
 
-    synchronized void arrived(String payload) {
+    synchronized void arrived(String received) {
+        Matcher wrapped = WRAPPED.matcher(received);
+        String payload = wrapped.find() ? wrapped.group(1) : received;
         Long start = publishedAt.get(payload);
         if (start != null
                 && latencyMillis.putIfAbsent(payload, TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - start))

@@ -9,6 +9,7 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -328,7 +329,9 @@ class ConnectorTest {
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),
-                        stored -> {}));
+                        stored -> {},
+                        (message, added) -> {},
+                        new RetainedOrder()));
         pool.start();
         return pool;
     }

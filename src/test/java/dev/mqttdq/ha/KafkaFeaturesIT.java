@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Two instances on one Kafka node. Requests and consumers go to the instance that is not the owner. */
 @Tag("system")
@@ -81,6 +82,28 @@ class KafkaFeaturesIT {
                         .json("/bridges/" + bridge + "/messages")
                         .path("messages"))
                 .hasSize(count));
+    }
+
+    @Test
+    @Tag("ci")
+    void aBacklogGetsItsArrivalTimes() {
+        long before = System.currentTimeMillis();
+        fill("b", "b/late", 20);
+        long stored = System.currentTimeMillis();
+        configure("bridges.b { arrival_field = ts, arrival_format = unix_ms, arrival_wrap = v }");
+        eventually(() -> assertThat(site.ownerOfBridge("b").process().log()).contains("b: applied the new settings"));
+
+        try (Subscriber subscriber = Subscriber.to(site.remote, "b/late")) {
+            expect(204, "POST", "/bridges/b/resume");
+
+            assertThat(subscriber.awaitSize(20).arrivals())
+                    .extracting(arrival -> JsonMapper.shared()
+                            .readTree(arrival.payload())
+                            .path("ts")
+                            .asLong())
+                    .allSatisfy(time -> assertThat(time).isBetween(before, stored));
+        }
+        configure("");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.simulation.Reach.Event;
 import dev.mqttdq.simulation.Reach.Invariant;
 import dev.mqttdq.store.engine.PartitionLog;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,12 +12,15 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The delivery guarantees as code. It sees each message at the source, in the store and at the destination. A fault
@@ -117,8 +121,28 @@ final class Ledger {
 
     Message of(byte[] payload) {
         Message message = find(payload, payload.length);
-        require(Arrays.equals(payload, message.payload()), "the payload of %s is damaged", message);
+        byte[] original = payload[payload.length - 1] == '}' ? unwrap(message, payload) : payload;
+        require(Arrays.equals(original, message.payload()), "the payload of %s is damaged", message);
         return message;
+    }
+
+    /** Reverses {@code arrival_wrap}. A message that was stored once must always have the same time. */
+    private byte[] unwrap(Message message, byte[] payload) {
+        reach.occurred(Event.WRAPPED_PAYLOAD);
+        JsonNode wrapped = JsonMapper.shared().readTree(payload);
+        String time = wrapped.required(Message.TIME_FIELD).toString();
+        message.arrivalTime = Objects.requireNonNullElse(message.arrivalTime, time);
+        // A receiver adds its own time if an edit has removed the sender's setting.
+        boolean mayDiffer = message.writes - message.replays > 1
+                || routes.apply(message.route).batched();
+        require(mayDiffer || time.equals(message.arrivalTime), "the arrival time of %s has changed", message);
+        JsonNode value = wrapped.required(Message.WRAP_FIELD);
+        if (value.isString()) {
+            return value.stringValue().getBytes(StandardCharsets.UTF_8);
+        }
+        // Parsing drops the white space before a number.
+        String text = new String(payload, StandardCharsets.UTF_8);
+        return text.substring(text.lastIndexOf(':') + 1, text.length() - 1).getBytes(StandardCharsets.UTF_8);
     }
 
     Counters counters(String route) {

@@ -67,6 +67,18 @@ class LiveSettingsTest {
                                 .properties()
                                 .getProperties(MqttProperties.USER_PROPERTY)
                                 .isEmpty());
+            case "arrivalField" ->
+                new Case("arrival_field = t", () -> forwardObject().contains("\"t\":\""));
+            case "arrivalFormat" ->
+                new Case(
+                        "arrival_field = t",
+                        "arrival_format = unix",
+                        () -> forwardObject().matches("\\{\"t\":\\d+}"));
+            case "arrivalWrap" ->
+                new Case(
+                        "arrival_field = t",
+                        "arrival_wrap = v",
+                        () -> forwardObject().endsWith("\"v\":{}}"));
             case "maxPublishRate" ->
                 new Case("max_publish_rate = 1", () -> forward(20, 1).size() < 10);
             case "topicInterval" ->
@@ -140,6 +152,13 @@ class LiveSettingsTest {
 
     private Publication forwardOne() {
         return forward(1, 1).get(0);
+    }
+
+    private String forwardObject() {
+        site.local.publish("d/1", "{}");
+        site.run(ofSeconds(5));
+        List<String> all = site.cloud.values("#");
+        return all.get(all.size() - 1);
     }
 
     private boolean dropsInAnOutage(String reason, int qos) {

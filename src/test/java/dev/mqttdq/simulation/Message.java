@@ -5,11 +5,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A published message and what has become of it. Its payload ends with its ID. */
+/** A published message and what has become of it. Its payload ends with its ID, which a bridge may wrap in JSON. */
 final class Message {
 
     /** The last level of the topics on which devices publish with the retain flag. */
     static final String RETAINED_TOPIC = "state";
+
+    static final String TIME_FIELD = "time";
+    static final String WRAP_FIELD = "values";
 
     private static final int ID_DIGITS = 8;
 
@@ -54,6 +57,10 @@ final class Message {
 
     int rejections;
     int replays;
+
+    /** The first {@code arrival_field} with which it was seen; null until then. */
+    @Nullable
+    String arrivalTime;
 
     boolean retainedAtDestination;
     int deliveries;
@@ -155,12 +162,20 @@ final class Message {
 
     /** The ID of the payload that ends at this index. */
     static int id(byte[] bytes, int end) {
-        return Integer.parseInt(new String(bytes, end - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII));
+        return Integer.parseInt(digitsBefore(bytes, end));
     }
 
     static boolean endsWithId(byte[] bytes) {
-        return bytes.length >= ID_DIGITS
-                && new String(bytes, bytes.length - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII).matches("\\d+");
+        return bytes.length >= ID_DIGITS + 2
+                && digitsBefore(bytes, bytes.length).matches("\\d+");
+    }
+
+    private static String digitsBefore(byte[] bytes, int end) {
+        int last = end;
+        if (bytes[last - 1] == '}') {
+            last -= bytes[last - 2] == '"' ? 2 : 1;
+        }
+        return new String(bytes, last - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII);
     }
 
     void excuse(String reason) {

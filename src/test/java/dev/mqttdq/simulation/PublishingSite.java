@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -135,7 +136,9 @@ final class PublishingSite implements AutoCloseable {
                         SendGate.OPEN,
                         stats -> {},
                         scheduler.clock(),
-                        stored -> {}));
+                        stored -> {},
+                        (message, added) -> {},
+                        new RetainedOrder()));
         pool.start();
         runUntil("it is connected", Duration.ofMinutes(1), pool::isConnected);
         return new Outbound(pool, partitions);

@@ -50,6 +50,7 @@ final class Reach {
         TOO_OLD,
         OVERFLOW,
         DEAD_LETTER,
+        WRAPPED_PAYLOAD,
         GIVEN_UP,
         FAILED_APPEND,
         COMPLETE_REPLAY,

@@ -499,9 +499,21 @@ final class Scenario {
                         route.equals(QUEUE) ? "queues.declare" : "bridges",
                         name,
                         fixed.get(route) + source(route),
-                        reloadable.get(route).replace("NAME", name),
+                        reloadable.get(route).replace("NAME", name) + arrivalSettings(route),
                         renamed.contains(route) ? ", renamed_from = " + route : "",
                         disabled.contains(route) ? ", enable = false" : "");
+    }
+
+    /** Derived like {@link #derivedRemoteSettings}. A reload can switch them, but keeps the format. */
+    private String arrivalSettings(String route) {
+        int choice = Math.floorMod(reloadable.get(route).hashCode(), 5);
+        if (route.equals(QUEUE) || reloadable.get(route).contains(", site = ") || choice > 2) {
+            return "";
+        }
+        String format = List.of("iso8601", "unix_ms", "unix")
+                .get(Math.floorMod(fixed.get(route).hashCode(), 3));
+        return ", arrival_field = %s, arrival_format = %s".formatted(Message.TIME_FIELD, format)
+                + (choice > 0 ? ", arrival_wrap = " + Message.WRAP_FIELD : "");
     }
 
     /** A further random draw would change the scenarios of the recorded seeds. */

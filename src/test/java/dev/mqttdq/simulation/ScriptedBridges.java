@@ -9,6 +9,7 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.InstantSource;
@@ -101,9 +102,8 @@ final class ScriptedBridges {
      * Deletes the first message of a partition if it has this topic. An operator's request would block the only thread.
      */
     static void deleteIfFirst(BridgeAssembly bridges, String bridge, String topic) {
-        Object waiting = bridges.operations().contents(bridge).waiting();
-        for (Object each : (List<?>) new DirectFieldAccessor(waiting).getPropertyValue("partitions")) {
-            PartitionQueue partition = (PartitionQueue) each;
+        for (PartitionQueue partition :
+                partitionsOf(bridges.operations().contents(bridge).waiting())) {
             partition
                     .browse(0, 1, 1)
                     .thenAccept(first -> partition.delete(first.stream()
@@ -111,5 +111,10 @@ final class ScriptedBridges {
                             .map(StoredMessage::offset)
                             .toList()));
         }
+    }
+
+    static List<PartitionQueue> partitionsOf(StoredMessages messages) {
+        return ((List<?>) new DirectFieldAccessor(messages).getPropertyValue("partitions"))
+                .stream().map(PartitionQueue.class::cast).toList();
     }
 }

@@ -17,19 +17,25 @@ import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -211,6 +217,20 @@ final class ScriptedSite implements AutoCloseable {
                 .isTrue();
         run();
         return replays.progress();
+    }
+
+    /** The payloads of a bridge's dead letters. */
+    List<String> deadLetters(String bridge) {
+        List<String> payloads = new ArrayList<>();
+        StoredMessages letters =
+                bridges.operations().contents(bridge).deadLetters().messages();
+        for (PartitionQueue partition : ScriptedBridges.partitionsOf(letters)) {
+            CompletableFuture<List<StoredMessage>> read = partition.browse(0, Integer.MAX_VALUE, Integer.MAX_VALUE);
+            runUntil(read::isDone);
+            read.join()
+                    .forEach(stored -> payloads.add(new String(stored.message().payload(), StandardCharsets.UTF_8)));
+        }
+        return payloads;
     }
 
     void drain() {

@@ -39,6 +39,9 @@ class SimulatedSettingsTest {
     /** The scenario derives these from its other choices, or an operator action sets them. */
     private static final Set<String> DERIVED = Set.of(
             "profile_limits",
+            "arrival_field",
+            "arrival_format",
+            "arrival_wrap",
             "unsubscribe_delay",
             "require_site_tags",
             "session_expiry_s",

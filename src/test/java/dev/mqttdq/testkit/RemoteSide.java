@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
@@ -81,7 +82,9 @@ public final class RemoteSide implements AutoCloseable {
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),
-                        stored -> {}));
+                        stored -> {},
+                        (message, added) -> {},
+                        new RetainedOrder()));
     }
 
     /** Opened and sending. */

@@ -176,6 +176,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Messages that were skipped because this site had forwarded them",
                     bridge -> bridge.sourceReport().echoes()),
             BRIDGE.series(
+                    "mqtt_dq_bridge_arrival_field_skipped_total",
+                    "Non-empty payloads that were delivered unchanged, because they cannot take arrival_field",
+                    bridge -> bridge.counts().arrivalFieldSkipped()),
+            BRIDGE.series(
                     "mqtt_dq_bridge_rtt_seconds",
                     "Smoothed round-trip time of a publish, including queueing",
                     bridge -> bridge.link().rttMs() / 1000.0),

@@ -80,6 +80,11 @@ enum Finding {
             StatusRules::remoteProblem,
             "The receiver does not confirm the batches",
             "Check that a bridge with unbatch = true subscribes to the batch topic, its status and dead letters, the ACL for the receipts, and the size limit of the broker"),
+    INVALID_TOPICS(
+            BridgeStatus.PARTIAL,
+            StatusRules::invalidTopicProblem,
+            "Some messages have no valid topic at the remote, and stay queued because the dead letters are nearly full",
+            "Correct remote_topic, and then resend the dead letters; other topics are not affected"),
     STALLED(
             BridgeStatus.PARTIAL,
             StatusRules::anyProblem,

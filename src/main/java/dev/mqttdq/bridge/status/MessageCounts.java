@@ -15,6 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param drop Messages dropped or dead-lettered
  * @param dropByReason Drops by reason; reasons that never occurred are absent
  * @param retriedByReason Retries by reason; reasons that never occurred are absent
+ * @param arrivalFieldSkipped Non-empty payloads that were delivered unchanged, because they cannot take arrival_field
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(
@@ -23,9 +24,10 @@ public record MessageCounts(
         long publish,
         long drop,
         Map<String, Long> dropByReason,
-        Map<String, Long> retriedByReason) {
+        Map<String, Long> retriedByReason,
+        long arrivalFieldSkipped) {
 
-    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of());
+    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0);
 
     public MessageCounts {
         dropByReason = occurred(dropByReason);
@@ -45,7 +47,8 @@ public record MessageCounts(
                 publish + other.publish,
                 drop + other.drop,
                 sum(dropByReason, other.dropByReason),
-                sum(retriedByReason, other.retriedByReason));
+                sum(retriedByReason, other.retriedByReason),
+                arrivalFieldSkipped + other.arrivalFieldSkipped);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

@@ -48,6 +48,7 @@ public final class StatusRules {
             new Rule(Finding.PAUSED, BridgeSnapshot::paused),
             new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
+            new Rule(Finding.INVALID_TOPICS, bridge -> invalidTopicProblem(bridge) != null),
             new Rule(Finding.STALLED, BridgeSnapshot::stalled),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
@@ -358,6 +359,12 @@ public final class StatusRules {
 
     static @Nullable DeliveryProblem remoteProblem(BridgeSnapshot bridge) {
         return first(bridge.connectors().stream().map(ConnectorSnapshot::typedProblem));
+    }
+
+    static @Nullable DeliveryProblem invalidTopicProblem(BridgeSnapshot bridge) {
+        return first(bridge.connectors().stream()
+                .filter(connector -> connector.cause() == Cause.INVALID_TOPIC)
+                .map(ConnectorSnapshot::typedProblem));
     }
 
     static @Nullable DeliveryProblem anyProblem(BridgeSnapshot bridge) {

@@ -7,12 +7,14 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
+import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +80,12 @@ import org.springframework.boot.context.properties.bind.Name;
  *     {@code require_site_tags}.
  * @param arrivalProperty Whether forwarded messages carry their original arrival time in the user property
  *     {@code mqtt-dq-arrived-at}. Requires {@code proto_ver = v5} or {@code batch.topic}.
+ * @param arrivalField Name of a top-level JSON field that receives each message's arrival time. Unset leaves payloads
+ *     unchanged. Applied when a message is sent.
+ * @param arrivalFormat Format of {@code arrival_field}: UTC text with milliseconds, or milliseconds or seconds since
+ *     1970.
+ * @param arrivalWrap Name of a JSON field that holds the whole original payload, beside {@code arrival_field}. Without
+ *     it, only JSON objects get the time.
  * @param unbatch Whether the messages that match {@code filter_topic} are batches to unpack. Each message gets the
  *     topic of its batch, {@code /}, and its own topic.
  */
@@ -129,9 +137,21 @@ public record BridgeSettings(
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
         @Nullable String site,
         @Quiet @Live @DefaultValue("false") boolean arrivalProperty,
+
+        @Quiet @Live @Pattern(regexp = FIELD_NAME, message = FIELD_NAME_RULE) @Nullable
+        String arrivalField,
+
+        @Quiet @Live @DefaultValue("iso8601") ArrivalField.Format arrivalFormat,
+
+        @Quiet @Live @Pattern(regexp = FIELD_NAME, message = FIELD_NAME_RULE) @Nullable
+        String arrivalWrap,
+
         @Quiet @DefaultValue("false") boolean unbatch,
         BatchSettings batch,
         StorageSettings queue) {
+
+    private static final String FIELD_NAME = "[^\\x00-\\x1f]{0,100}";
+    private static final String FIELD_NAME_RULE = "must be a field name of up to 100 printable characters";
 
     public BridgeSettings {
         // At IoT Hub, a second connection needs a second device identity. One batch carries all partitions.
@@ -141,6 +161,11 @@ public record BridgeSettings(
     /** The filters that exclude messages although their topic matches. */
     public TopicFilters excluded() {
         return excludeTopic == null ? TopicFilters.NONE : excludeTopic;
+    }
+
+    /** The three settings that add the arrival time to payloads; null if payloads stay unchanged. */
+    public @Nullable ArrivalField arrival() {
+        return arrivalField == null ? null : new ArrivalField(arrivalField, arrivalFormat, arrivalWrap);
     }
 
     /** Maps a source topic to the topic at the remote. */

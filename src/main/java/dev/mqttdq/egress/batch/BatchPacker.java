@@ -288,13 +288,20 @@ final class BatchPacker {
         IntStream.range(0, shares.size())
                 .forEach(index -> open.add(shares.get(Math.floorMod(rotation + index, shares.size()))));
         long weight = 0;
+        long addedBytes = 0;
         int count = 0;
         while (!open.isEmpty() && count < maxMessages) {
             Share share = open.remove();
             StoredMessage next = share.candidates.hasNext() ? share.candidates.next() : null;
             if (next != null
                     && (count == 0 || weight + next.message().weight() <= maxWeight)
-                    && outgoing(next, nowMillis) instanceof Outgoing.Send send) {
+                    && outgoing(share.cursor, next, nowMillis) instanceof Outgoing.Send send) {
+                // The arrival field enlarges a payload, and the receiver's limit applies to what is sent.
+                int added = send.publish().payload().length - next.message().payload().length;
+                if (count > 0 && weight + addedBytes + next.message().weight() + added > MAX_WEIGHT) {
+                    break;
+                }
+                addedBytes += added;
                 share.stored.add(next);
                 share.mapped.add(send.publish());
                 weight += next.message().weight();
@@ -320,14 +327,15 @@ final class BatchPacker {
             return expired != null;
         });
         StoredMessage first = cursor.peek();
-        if (first != null && outgoing(first, nowMillis) instanceof Outgoing.Impossible impossible) {
+        if (first != null && outgoing(cursor, first, nowMillis) instanceof Outgoing.Impossible impossible) {
             outcomes.drop(cursor.feed, cursor.removeFirst(), impossible.reason(), 0, impossible.detail());
         }
     }
 
-    private Outgoing outgoing(StoredMessage stored, long nowMillis) {
-        Outgoing outgoing = Outgoing.inBatch(context.forwarded(stored, settings.get()), settings.get(), nowMillis)
-                .forKey(stored.key());
+    private Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
+        ApplicationMessage forwarded = context.forwarded(cursor.feed, stored, settings.get());
+        Outgoing outgoing = Outgoing.inBatch(forwarded, settings.get(), nowMillis)
+                .retainedInOrder(stored, context.sending().retainedOrder());
         // The receiver would refuse the whole batch.
         return outgoing instanceof Outgoing.Send send
                         && send.publish().properties().userProperties().size() > BatchCodec.MAX_USER_PROPERTIES

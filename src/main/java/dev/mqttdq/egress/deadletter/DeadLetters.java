@@ -1,12 +1,14 @@
 package dev.mqttdq.egress.deadletter;
 
 import dev.mqttdq.loop.Waiter;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.status.LossDetector;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StorageException;
@@ -17,6 +19,7 @@ import dev.mqttdq.store.StoredMessages.Place;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,8 @@ public final class DeadLetters {
     private final BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener;
     private final QueueCounters counters = new QueueCounters();
     private final LossDetector drops = new LossDetector(() -> counters.ownDrop(DropReason.LIMIT));
+    private final AtomicLong unwrittenBytes = new AtomicLong();
+    private final boolean existed;
     private long maxBytes;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
@@ -48,6 +53,7 @@ public final class DeadLetters {
 
         this.maxBytes = maxBytes;
         this.opener = opener;
+        existed = stored;
         if (stored) {
             open();
         }
@@ -79,9 +85,15 @@ public final class DeadLetters {
                 whenDone.run();
                 return;
             }
+            long bytes = sizeOf(letter.message(), letter.detail());
+            unwrittenBytes.addAndGet(bytes);
+            Runnable written = () -> {
+                unwrittenBytes.addAndGet(-bytes);
+                whenDone.run();
+            };
             // Chained to keep the order: a future runs its dependents last in, first out.
             queue = open().thenApply(partition -> {
-                append(letter, whenDone, partition);
+                append(letter, written, partition);
                 return partition;
             });
         }
@@ -103,6 +115,26 @@ public final class DeadLetters {
                 }
             }
         });
+    }
+
+    /**
+     * Whether this message would fill more than three quarters of the limit, which leaves the rest for other causes.
+     * Also true while the size of the stored letters is unknown. False if none are kept.
+     */
+    public synchronized boolean isNearlyFull(ApplicationMessage message, String detail) {
+        if (maxBytes == 0) {
+            return false;
+        }
+        // Read before the snapshot, so that a letter that is being written counts twice rather than not at all.
+        long needed = unwrittenBytes.get() + sizeOf(message, detail);
+        PartitionQueue open = opened();
+        PartitionSnapshot stored = open == null ? PartitionSnapshot.empty(null, existed) : open.snapshot();
+        return stored.broken() || stored.liveBytes() + needed > maxBytes / 4 * 3;
+    }
+
+    /** An estimate of a letter's size on disk. */
+    private static long sizeOf(ApplicationMessage message, String detail) {
+        return (long) message.weight() + detail.length();
     }
 
     /** Whether the oldest were recently dropped at the size limit. */

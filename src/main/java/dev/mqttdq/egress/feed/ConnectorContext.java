@@ -7,6 +7,7 @@ import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -29,19 +30,23 @@ public record ConnectorContext(
         HangUpEvidence hangUps,
         AtomicReference<RateLimit> rate) {
 
-    /** When a message first reached the bridge, by the system clock. */
+    /** When a message first reached the bridge, by the system clock. A resend or a restart does not change it. */
     public long arrivalMillis(StoredMessage stored) {
-        return AgeClock.presumed(runtime.messageClock(), Append.originalArrival(stored))
-                + sending.systemClock().millis()
-                - runtime.messageClock().millis();
+        return AgeClock.toWallMillis(runtime.messageClock(), Append.originalArrival(stored));
     }
 
-    /** The message as it is forwarded, before the remote's limits apply. */
-    public ApplicationMessage forwarded(StoredMessage stored, BridgeSettings settings) {
-        ApplicationMessage corrected = stored.message().correctedBy(runtime.messageClock());
-        ApplicationMessage message = settings.arrivalProperty()
-                ? corrected.withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)))
-                : corrected;
+    /** A message of the feed as it is forwarded, before the remote's limits apply. */
+    public ApplicationMessage forwarded(PartitionFeed feed, StoredMessage stored, BridgeSettings settings) {
+        ApplicationMessage message = stored.message().correctedBy(runtime.messageClock());
+        ArrivalField field = settings.arrival();
+        if (field != null) {
+            byte[] payload = field.addTo(message.payload(), message.firstArrivalMillis(arrivalMillis(stored)));
+            feed.recordArrivalField(stored, payload != null);
+            message = payload == null ? message : message.withPayload(payload);
+        }
+        if (settings.arrivalProperty()) {
+            message = message.withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)));
+        }
         String site = settings.site();
         return site == null
                 ? message

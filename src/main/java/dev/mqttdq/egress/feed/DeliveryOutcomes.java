@@ -20,6 +20,9 @@ public final class DeliveryOutcomes {
 
     private static final Logger log = LoggerFactory.getLogger(DeliveryOutcomes.class);
 
+    /** An edit ends this delay at once. The retry only finds out whether the dead letters have room again. */
+    private static final Duration INVALID_TOPIC_DELAY = Duration.ofMinutes(1);
+
     private final String bridge;
     private final ConnectorContext context;
 
@@ -29,6 +32,10 @@ public final class DeliveryOutcomes {
     }
 
     public void published(PartitionFeed feed, StoredMessage stored, long sentAtNanos) {
+        Boolean hasArrivalField = feed.takeArrivalField(stored);
+        if (hasArrivalField != null) {
+            context.sending().arrivalFields().accept(stored.message(), hasArrivalField);
+        }
         feed.endRejection(stored);
         feed.settle(stored, Settlement.PUBLISHED);
         context.sending().delivered().accept(stored);
@@ -58,6 +65,26 @@ public final class DeliveryOutcomes {
         if (reason == DropReason.RETRIES_EXHAUSTED && cause.disconnect() != null) {
             context.sending().exhaustedByCloses().increment();
         }
+    }
+
+    /**
+     * Parks the topic of a message that has no valid topic at the remote, if the dead letters are nearly full. An edit
+     * can make it deliverable, so its dead letter must not evict another. Returns whether it was parked.
+     */
+    public boolean parkIfDeadLettersAreFull(PartitionFeed feed, StoredMessage stored, String detail) {
+        if (!context.sending().deadLetters().isNearlyFull(stored.message(), detail)) {
+            return false;
+        }
+        String event = Printable.of(stored.message().topic()) + ": " + detail;
+        context.refusals()
+                .warn(
+                        log,
+                        "{}: cannot send {}; it stays queued, because the dead letters are nearly full",
+                        bridge,
+                        event);
+        feed.parkUnsendable(
+                stored, INVALID_TOPIC_DELAY, new DeliveryProblem(DeliveryProblem.Cause.INVALID_TOPIC, event));
+        return true;
     }
 
     /** Discards a message that has provably expired, and dead-letters any other. */

@@ -22,6 +22,8 @@ public record DeliveryProblem(Cause cause, String text) {
         CERTIFICATE_UNTRUSTED,
         /** The remote responds to a message with an error. */
         REJECTED,
+        /** Messages have no valid topic at the remote, and the dead letters have no room for them. */
+        INVALID_TOPIC,
         /** Another client uses the same client ID. */
         CLIENT_ID_CONFLICT,
         /** The connection closes after a message is published. */

@@ -72,8 +72,8 @@ final class ParkedTopics {
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
 
-    /** The offsets of parked messages that are replayed, and so must not replace an earlier one. */
-    private final Set<Long> replayed = new HashSet<>();
+    /** The offsets of parked messages that are replayed or resent, and so must not replace an earlier one. */
+    private final Set<Long> outOfOrder = new HashSet<>();
 
     private int parkedCount;
 
@@ -168,7 +168,7 @@ final class ParkedTopics {
         String topic = message.message().topic();
         Parked blocked = parked.get(topic);
         if (blocked != null) {
-            recordIfReplayed(message);
+            recordIfOutOfOrder(message);
             memory.release(message.message().weight());
             blocked.add(message.offset(), message.message().weight());
             // After an earlier recall, a message from before the deferred ones can arrive this late.
@@ -189,14 +189,14 @@ final class ParkedTopics {
         return waits;
     }
 
-    private void recordIfReplayed(StoredMessage message) {
-        if (Append.isReplayed(message.key())) {
-            replayed.add(message.offset());
+    private void recordIfOutOfOrder(StoredMessage message) {
+        if (Append.isReplayed(message.key()) || Append.isResent(message.key())) {
+            outOfOrder.add(message.offset());
         }
     }
 
     void park(StoredMessage message, Duration delay) {
-        recordIfReplayed(message);
+        recordIfOutOfOrder(message);
         int weight = message.message().weight();
         memory.release(weight);
         parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);
@@ -234,8 +234,8 @@ final class ParkedTopics {
 
     /** A message no longer blocks its topic. */
     void removed(StoredMessage message) {
-        if (!replayed.isEmpty()) {
-            replayed.remove(message.offset());
+        if (!outOfOrder.isEmpty()) {
+            outOfOrder.remove(message.offset());
         }
         Parked blocked = parked.get(message.message().topic());
         if (blocked != null) {
@@ -289,7 +289,7 @@ final class ParkedTopics {
         parked.clear();
         due.clear();
         awaitingSlot.clear();
-        replayed.clear();
+        outOfOrder.clear();
         recallable.clear();
         parkedCount = 0;
         fetched = 0;
@@ -351,10 +351,10 @@ final class ParkedTopics {
         private void keepLast() {
             boolean latest = settings.get().queue().keep() == Keep.LATEST;
             while (waiting.size() > 1
-                    && !replayed.contains(waiting.lastKey())
+                    && !outOfOrder.contains(waiting.lastKey())
                     && (latest || !settings.get().topicInterval().isZero())) {
                 long offset = waiting.pollFirstEntry().getKey();
-                replayed.remove(offset);
+                outOfOrder.remove(offset);
                 parkedCount--;
                 attempts.forget(offset);
                 queue.settle(offset, Settlement.dropped(latest ? DropReason.REPLACED : DropReason.TOPIC_INTERVAL));

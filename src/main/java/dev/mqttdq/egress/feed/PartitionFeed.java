@@ -81,6 +81,8 @@ public final class PartitionFeed {
     final Set<Long> inflight = new LinkedHashSet<>();
     /** Acknowledged offsets that have not been reported to the store yet. */
     private final List<Long> published = new ArrayList<>();
+    /** By offset, whether a message that is being sent could take the {@code arrival_field}. */
+    private final Map<Long, Boolean> arrivalFields = new HashMap<>();
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
 
@@ -347,6 +349,18 @@ public final class PartitionFeed {
         }
     }
 
+    /**
+     * Parks the topic of a message that cannot be sent with the current settings. Unlike a first rejection, this is
+     * certain, so the problem is shown at once.
+     */
+    public void parkUnsendable(StoredMessage message, Duration delay, DeliveryProblem problem) {
+        String topic = message.message().topic();
+        if (rejections.containsKey(topic) || rejections.size() < MAX_REJECTIONS) {
+            rejections.put(topic, new Rejection(message.offset(), loop.nanoTime(), problem));
+        }
+        park(message, delay);
+    }
+
     void endRejection(StoredMessage message) {
         if (!rejections.isEmpty()) {
             rejections.remove(message.message().topic());
@@ -361,6 +375,17 @@ public final class PartitionFeed {
             }
         }
         return null;
+    }
+
+    /** The result is counted only at the delivery, because a message can be prepared and sent several times. */
+    void recordArrivalField(StoredMessage message, boolean added) {
+        arrivalFields.put(message.offset(), added);
+    }
+
+    /** Whether the message was sent with the {@code arrival_field}; null if the bridge had no such setting. */
+    @Nullable
+    Boolean takeArrivalField(StoredMessage message) {
+        return arrivalFields.isEmpty() ? null : arrivalFields.remove(message.offset());
     }
 
     public void sent(StoredMessage message) {
@@ -382,6 +407,7 @@ public final class PartitionFeed {
     private void forget(StoredMessage message) {
         inflight.remove(message.offset());
         attempts.forget(message.offset());
+        takeArrivalField(message);
         parked.removed(message);
     }
 
@@ -423,6 +449,7 @@ public final class PartitionFeed {
     public void park(StoredMessage message, Duration delay) {
         inflight.remove(message.offset());
         attempts.clearSuspect(message.offset());
+        takeArrivalField(message);
         parked.park(message, delay);
     }
 
@@ -445,6 +472,7 @@ public final class PartitionFeed {
         attempts.rewound();
         inflight.clear();
         readAhead.clear();
+        arrivalFields.clear();
         lastOffset = -1;
         polling = false;
         recalling = false;

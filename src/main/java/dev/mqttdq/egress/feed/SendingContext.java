@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param node the name of this instance in a cluster; null otherwise
  * @param exhaustedByCloses counts the messages whose last allowed attempt ended with the connection
  * @param batches receives the figures of each batch that is sent
- * @param systemClock for the arrival times that the remote sees
+ * @param systemClock for the times that the remote sees
  * @param delivered receives each delivered message, in order per topic
+ * @param arrivalFields receives each message that was delivered with {@code arrival_field} set, and whether its payload
+ *     could take the field
  */
 public record SendingContext(
         ConcurrentMap<String, Long> retries,
@@ -37,4 +39,6 @@ public record SendingContext(
         SendGate gate,
         Consumer<BatchStats> batches,
         InstantSource systemClock,
-        Consumer<StoredMessage> delivered) {}
+        Consumer<StoredMessage> delivered,
+        BiConsumer<ApplicationMessage, Boolean> arrivalFields,
+        RetainedOrder retainedOrder) {}

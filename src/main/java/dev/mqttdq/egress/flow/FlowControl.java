@@ -40,6 +40,11 @@ public final class FlowControl {
         return wait == 0;
     }
 
+    /** Undoes {@link #acquire} for a message that is not sent, so that it does not slow down the others. */
+    public void returnPermit() {
+        bridgeRate.get().release();
+    }
+
     /** Call it after {@link #acquire} if the message is retained. */
     public void sentRetained(long now) {
         throttledUntil = now + link.chargeRetained(now);

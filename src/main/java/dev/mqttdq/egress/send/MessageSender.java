@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -250,9 +251,9 @@ public final class MessageSender extends Sender<Delivery> {
             pump.runSoon();
             return true;
         }
-        Outgoing outgoing = outgoing(stored, connection);
+        Outgoing outgoing = outgoing(feed, stored, connection);
         if (outgoing instanceof Outgoing.Impossible impossible) {
-            outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
+            parkOrDrop(feed, stored, impossible);
         } else if (outgoing instanceof Outgoing.Send send) {
             OutboundPublish publish = send.publish();
             if (publish.retain()) {
@@ -264,6 +265,16 @@ public final class MessageSender extends Sender<Delivery> {
             deliveries.add(begin(feed, stored, publish));
         }
         return true;
+    }
+
+    private void parkOrDrop(PartitionFeed feed, StoredMessage stored, Outgoing.Impossible impossible) {
+        boolean parked = impossible.reason() == DropReason.INVALID_TOPIC
+                && outcomes().parkIfDeadLettersAreFull(feed, stored, impossible.detail());
+        if (parked) {
+            flow.returnPermit();
+        } else {
+            outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
+        }
     }
 
     /** Lets a topic that may close the connection wait for the connect budget, so that the others need not. */
@@ -293,13 +304,13 @@ public final class MessageSender extends Sender<Delivery> {
         return delivery;
     }
 
-    private Outgoing outgoing(StoredMessage stored, PublishingConnection connection) {
+    private Outgoing outgoing(PartitionFeed feed, StoredMessage stored, PublishingConnection connection) {
         Outgoing outgoing = Outgoing.of(
-                        context.forwarded(stored, settings),
+                        context.forwarded(feed, stored, settings),
                         settings,
                         limits,
                         context.runtime().messageClock().millis())
-                .forKey(stored.key());
+                .retainedInOrder(stored, context.sending().retainedOrder());
         return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
     }
 

@@ -3,18 +3,16 @@ package dev.mqttdq.egress.send;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
-import java.nio.charset.StandardCharsets;
+import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,25 +45,14 @@ public sealed interface Outgoing {
             @Nullable Profile profile,
             boolean v5,
             long nowMillis) {
-        String missingLevel = settings.remoteTopicProblem(message.topic());
-        if (missingLevel != null) {
-            return new Impossible(DropReason.INVALID_TOPIC, missingLevel);
-        }
         String topic = settings.remoteTopic(message.topic());
-        int topicBytes = OutboundPublish.utf8Length(topic);
-        if (topicBytes > TopicFilter.MAX_BYTES) {
-            return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is " + topicBytes + " bytes long");
-        }
-        if (topic.isEmpty() || !isPublishable(topic, topicBytes)) {
-            return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is not a valid topic name");
+        String defect = RemoteTopics.defect(settings, message.topic(), topic, profile);
+        if (defect != null) {
+            return new Impossible(DropReason.INVALID_TOPIC, defect);
         }
         if (profile != null) {
             Profile.Limits provider = settings.remote().profileLimits().limitsOf(profile);
-            Optional<String> refusal = profile.refuses(topic, provider);
             int payload = message.payload().length;
-            if (refusal.isPresent()) {
-                return new Impossible(DropReason.INVALID_TOPIC, "its remote topic is not allowed: " + refusal.get());
-            }
             if (payload > provider.payload()) {
                 return new Impossible(
                         DropReason.PACKET_TOO_LARGE,
@@ -98,12 +85,9 @@ public sealed interface Outgoing {
         return new Send(publish, qos != wanted || retain != retained);
     }
 
-    /**
-     * A replayed message is never retained, whatever {@code remote_retain} says, because it would overwrite a newer
-     * value.
-     */
-    default Outgoing forKey(@Nullable String key) {
-        if (this instanceof Send send && send.publish.retain() && Append.isReplayed(key)) {
+    /** Clears the retain flag of a message that would overwrite a newer value, whatever {@code remote_retain} says. */
+    default Outgoing retainedInOrder(StoredMessage stored, RetainedOrder order) {
+        if (this instanceof Send send && send.publish.retain() && !order.admit(stored)) {
             OutboundPublish publish = send.publish;
             return new Send(
                     new OutboundPublish(publish.topic(), publish.payload(), publish.qos(), false, publish.properties()),
@@ -136,13 +120,5 @@ public sealed interface Outgoing {
         return !maxAge.isZero() && nowMillis - message.arrivedAtMillis() >= maxAge.toMillis()
                 ? new Impossible(DropReason.TOO_OLD, "it is older than queue.max_age")
                 : null;
-    }
-
-    private static boolean isPublishable(String topic, int topicBytes) {
-        return topic.indexOf('\0') < 0
-                && topic.indexOf('#') < 0
-                && topic.indexOf('+') < 0
-                && (topicBytes == topic.length()
-                        || StandardCharsets.UTF_8.newEncoder().canEncode(topic));
     }
 }

@@ -218,7 +218,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         return corrected.withArrival(corrected.arrivedAtMillis() - alignment.offset());
     }
 
-    /** Converts a stamp for display. */
+    @Override
     public Instant toWallTime(long stamp) {
         Alignment current = alignment;
         return Instant.ofEpochMilli(current.corrections().apply(stamp) - current.offset());

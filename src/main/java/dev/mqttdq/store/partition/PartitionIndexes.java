@@ -11,7 +11,6 @@ import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.StoredMessage;
-import dev.mqttdq.store.StreamKeys;
 import dev.mqttdq.store.engine.MessageTag;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.SettledOffsets;
@@ -402,7 +401,7 @@ final class PartitionIndexes {
             if (rules.use() == Use.LATEST_OF_BRIDGE) {
                 boolean isCopy = Append.isRestored(ownKey) || Append.isReplayed(ownKey);
                 key = isCopy ? null : message.topic();
-                resent = Append.RESENT.equals(StreamKeys.withoutStream(ownKey));
+                resent = Append.isResent(ownKey);
             }
             ToIntFunction<ApplicationMessage> priority = rules.priority();
             return new MessageTag(

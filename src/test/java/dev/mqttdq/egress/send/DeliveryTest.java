@@ -9,6 +9,7 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
+import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -82,7 +83,9 @@ class DeliveryTest {
                     SendGate.OPEN,
                     stats -> {},
                     InstantSource.system(),
-                    stored -> {}),
+                    stored -> {},
+                    (message, added) -> {},
+                    new RetainedOrder()),
             new ConnectionLog("b", () -> 0),
             new RepeatedWarning(() -> 0),
             new RepeatedWarning(() -> 0),

@@ -1,0 +1,33 @@
+package dev.mqttdq.egress.feed;
+
+import dev.mqttdq.message.RecentTopics;
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.StoredMessage;
+
+/**
+ * Keeps a message that is sent out of order from replacing a newer retained message at the remote. A bridge keeps it
+ * across rebuilds, because an edit often precedes the resending of dead letters. Thread-safe.
+ */
+public final class RetainedOrder {
+
+    /** The memory grows with the topics in use, to at most 2 MB. */
+    private static final int TOPICS = 48_000;
+
+    /** By source topic, the arrival time of the newest message that was sent with the retain flag. */
+    private final RecentTopics newest = new RecentTopics(TOPICS);
+
+    /** Whether a message that is about to be sent may keep its retain flag. If so, it counts as sent. */
+    public synchronized boolean admit(StoredMessage stored) {
+        if (Append.isReplayed(stored.key())) {
+            return false;
+        }
+        String topic = stored.message().topic();
+        long arrival = stored.message().arrivedAtMillis();
+        if (arrival < newest.get(topic)) {
+            // Any other message is in queue order, whatever the clocks of the instances that stored it say.
+            return !Append.isResent(stored.key());
+        }
+        newest.put(topic, arrival);
+        return true;
+    }
+}
