@@ -10,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -72,21 +74,8 @@ public final class DropEstimate {
     public long abovePerKey(long maxMessages, Function<ApplicationMessage, String> key) {
         // Hashes bound the memory, whatever the length of the keys.
         Map<UUID, Long> counts = new HashMap<>();
-        long stride = leadingOffsets(any -> true) / WINDOWS;
-        boolean readsAll = messages() <= WINDOWS * WINDOW_MESSAGES && stored.liveBytes() <= WINDOWS * WINDOW_BYTES;
-        long next = stored.firstOffset();
-        long sampled = 0;
-        for (int window = 0; window < WINDOWS; window++) {
-            long from = readsAll ? next : Math.max(next, stored.firstOffset() + window * stride);
-            for (StoredMessage found : read(from, WINDOW_MESSAGES)) {
-                counts.merge(
-                        UUID.nameUUIDFromBytes(key.apply(found.message()).getBytes(StandardCharsets.UTF_8)),
-                        1L,
-                        Long::sum);
-                next = found.offset() + 1;
-                sampled++;
-            }
-        }
+        long sampled = sample(message -> counts.merge(
+                UUID.nameUUIDFromBytes(key.apply(message).getBytes(StandardCharsets.UTF_8)), 1L, Long::sum));
         long seen = counts.values().stream()
                 .mapToLong(count -> Math.max(0, count - maxMessages))
                 .sum();
@@ -97,6 +86,29 @@ public final class DropEstimate {
         double once = Collections.frequency(counts.values(), 1L);
         double keys = counts.size() + once * (once - 1) / (2 * (Collections.frequency(counts.values(), 2L) + 1));
         return Math.max(share(seen, sampled), (long) (messages() - keys * maxMessages));
+    }
+
+    public long matching(Predicate<ApplicationMessage> condition) {
+        AtomicLong found = new AtomicLong();
+        long sampled = sample(message -> found.addAndGet(condition.test(message) ? 1 : 0));
+        return found.get() == 0 || sampled >= messages() ? found.get() : share(found.get(), sampled);
+    }
+
+    /** Reads all messages of a small backlog, or evenly spread windows of a large one. Returns their number. */
+    private long sample(Consumer<ApplicationMessage> reader) {
+        long stride = leadingOffsets(any -> true) / WINDOWS;
+        boolean readsAll = messages() <= WINDOWS * WINDOW_MESSAGES && stored.liveBytes() <= WINDOWS * WINDOW_BYTES;
+        long next = stored.firstOffset();
+        long sampled = 0;
+        for (int window = 0; window < WINDOWS; window++) {
+            long from = readsAll ? next : Math.max(next, stored.firstOffset() + window * stride);
+            for (StoredMessage found : read(from, WINDOW_MESSAGES)) {
+                reader.accept(found.message());
+                next = found.offset() + 1;
+                sampled++;
+            }
+        }
+        return sampled;
     }
 
     /** Finds by exponential search how many offsets at the start have matching messages. */

@@ -180,6 +180,15 @@ class ConfigurationApiIT {
                 .isEqualTo("{\"remote_topic\":\"devices/press7\",\"problem\":null}");
     }
 
+    @Test
+    void previewsAPayload() throws Exception {
+        String preview = PluginApi.BASE + "/route/preview/payload?payload=21.50&arrival_field=ts&arrival_format=unix";
+
+        assertThat(http.get(preview).body()).isEqualTo("{\"payload\":\"21.50\",\"skipped\":true}");
+        assertThat(http.get(preview + "&arrival_wrap=v").body().replace("\\\"", "'"))
+                .containsPattern("\\{'ts':\\d{10},'v':21.50}");
+    }
+
     private static String quoted(Object tag) {
         return "\"" + tag + "\"";
     }

@@ -47,6 +47,7 @@ class ErrorsTest {
         "GET,  /stats;x=1,                                  400, BAD_REQUEST",
         "GET,  /stats%2Fnobody,                             400, BAD_REQUEST",
         "GET,  /route,                                      400, BAD_REQUEST",
+        "GET,  /route/preview/payload?payload=a&arrival_field=b&arrival_format=c, 400, BAD_REQUEST",
         "GET,  /route/preview?topic=a&remote_topic=b&strip_prefix=c, 400, BAD_REQUEST",
         "GET,  /route?topic=a/%23,                          400, BAD_REQUEST",
         "GET,  /bridges?limit=0,                            400, BAD_REQUEST",

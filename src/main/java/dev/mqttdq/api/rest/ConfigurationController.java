@@ -18,6 +18,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import dev.mqttdq.queues.MessageQueues;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -96,6 +98,9 @@ class ConfigurationController {
     @JsonNaming(SnakeCaseStrategy.class)
     record TopicPreview(String remoteTopic, @Nullable String problem) {}
 
+    record PayloadPreview(String payload, boolean skipped) {}
+
+    private final InstantSource clock = InstantSource.system();
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
     private final BridgeOperations operations;
@@ -306,6 +311,24 @@ class ConfigurationController {
             String stripped = stripPrefix.isEmpty() ? topic : new TopicPrefix(stripPrefix).strip(topic);
             TopicTemplate template = new TopicTemplate(remoteTopic);
             return PluginApi.json(new TopicPreview(template.apply(stripped), Route.problemOf(template, stripped)));
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+        }
+    }
+
+    /** Applies settings that need not be saved yet to a sample payload, as if it arrived now. */
+    @GetMapping("/route/preview/payload")
+    ResponseEntity<PayloadPreview> previewPayload(
+            @RequestParam String payload,
+            @RequestParam("arrival_field") String field,
+            @RequestParam(name = "arrival_format", defaultValue = "iso8601") String format,
+            @RequestParam(name = "arrival_wrap", defaultValue = "") String wrap) {
+        try {
+            ArrivalField arrival =
+                    new ArrivalField(field, ArrivalField.Format.of(format), wrap.isEmpty() ? null : wrap);
+            byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), clock.millis());
+            String shown = result == null ? payload : new String(result, StandardCharsets.UTF_8);
+            return PluginApi.json(new PayloadPreview(shown, result == null));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         }

@@ -12,6 +12,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.settings.StorageSettings.WhenFull;
+import dev.mqttdq.egress.send.RemoteTopics;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.registry.QueueRefusedException;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -36,8 +38,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Says before a change how many stored messages its lower limits drop, and logs that when it is applied. The listener's
- * methods belong to the configuration's thread.
+ * Says before a change how many stored messages its lower limits drop or its topics do not fit, and logs that when it
+ * is applied. The listener's methods belong to the configuration's thread.
  */
 @Component
 final class LossForecast implements ConfigurationListener {
@@ -65,7 +67,10 @@ final class LossForecast implements ConfigurationListener {
             Stream.concat(Stream.of(next.name()), Stream.ofNullable(next.renamedFrom()))
                     .flatMap(name -> Stream.ofNullable(active.bridges().get(name)))
                     .filter(present -> present.enable() && next.enable())
-                    .forEach(present -> losses.addAll(ofBridge(present.name(), present.queue(), next.queue())));
+                    .forEach(present -> {
+                        losses.addAll(ofBridge(present.name(), present.queue(), next.queue()));
+                        ofTopics(present, next).ifPresent(losses::add);
+                    });
         }
         for (MessageQueueSettings next : candidate.queues().declared().values()) {
             Stream.concat(Stream.of(next.name()), Stream.ofNullable(next.renamedFrom()))
@@ -134,6 +139,35 @@ final class LossForecast implements ConfigurationListener {
                                         .orElse(new StoredMessages(List.of()))))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    /** The queued messages that have a valid topic at the remote now, and none after the change. */
+    private Optional<String> ofTopics(BridgeSettings present, BridgeSettings next) {
+        boolean canFail = next.remoteTopic().selectsLevels() || next.remote().profile() != null;
+        boolean sameProfile = present.remote().profile() == next.remote().profile()
+                && present.remote().profileLimits().equals(next.remote().profileLimits());
+        boolean sameTopics = present.remoteTopic().equals(next.remoteTopic())
+                && Objects.equals(present.stripPrefix(), next.stripPrefix());
+        Predicate<ApplicationMessage> losesTopic =
+                message -> RemoteTopics.fits(present, message.topic()) && !RemoteTopics.fits(next, message.topic());
+        LowerLimits backlog = new LowerLimits();
+        backlog.addIf(canFail && !(sameProfile && sameTopics), "remote_topic", stored -> stored.matching(losesTopic));
+        return backlog.describe(
+                        "Bridge " + present.name(),
+                        "leaves no valid topic for",
+                        "queued messages",
+                        () -> bridges.contents(present.name()).waiting())
+                .map(finding -> finding + "; " + fateOfInvalidTopics(next));
+    }
+
+    private static String fateOfInvalidTopics(BridgeSettings settings) {
+        if (settings.queue().deadLetterBytes() == 0) {
+            return "they are dropped, because queue.dead_letter_bytes is 0";
+        }
+        if (settings.batch().isEnabled()) {
+            return "they become dead letters, of which the oldest are dropped beyond queue.dead_letter_bytes";
+        }
+        return "they become dead letters, or stay queued once those are nearly full";
     }
 
     /** Any thread may call. */
