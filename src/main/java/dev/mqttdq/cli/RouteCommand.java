@@ -8,9 +8,11 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -62,12 +64,37 @@ final class RouteCommand implements Runnable {
             terminal.out().println("no bridge matches " + topic);
         }
 
-        configuration.queues().declared().values().stream()
-                .filter(queue -> sources.contains(queue.sourceName())
-                        && queue.topicFilter().matches(topic))
-                .forEach(queue -> terminal.out()
-                        .println("queue " + queue.name() + ": matched by "
-                                + queue.topicFilter().value()));
+        List<MessageQueueSettings> queues = matchingQueues(configuration)
+                .filter(queue -> sources.contains(queue.sourceName()))
+                .toList();
+        queues.forEach(queue -> terminal.out()
+                .println("queue " + queue.name() + ": matched by "
+                        + queue.topicFilter().value()));
+        if (routes.isEmpty() && queues.isEmpty()) {
+            printOtherSources(configuration, sources);
+        }
+    }
+
+    private Stream<MessageQueueSettings> matchingQueues(Configuration configuration) {
+        return configuration.queues().declared().values().stream()
+                .filter(queue -> queue.topicFilter().matches(topic));
+    }
+
+    private void printOtherSources(Configuration configuration, List<String> asked) {
+        List<String> others = configuration.bridges().values().stream()
+                .map(bridge -> bridge.source().name())
+                .filter(source -> !asked.contains(source))
+                .distinct()
+                .toList();
+        Route.of(configuration, topic, others).stream()
+                .filter(route -> route.excludedBy() == null)
+                .forEach(route -> printOtherSource("bridge " + route.bridge(), route.source()));
+        matchingQueues(configuration).forEach(queue -> printOtherSource("queue " + queue.name(), queue.sourceName()));
+    }
+
+    private void printOtherSource(String subject, String source) {
+        terminal.out()
+                .println("%s matches it at the source %s; give %2$s as the third argument".formatted(subject, source));
     }
 
     private static String describe(Route route) {

@@ -152,6 +152,23 @@ class CommandLineTest {
     }
 
     @Test
+    void namesTheSourceAtWhichATopicMatches() throws Exception {
+        String file = file("""
+                remotes.cloud.server = "cloud.example.com"
+                bridges.down { source = cloud, remote = local, filter_topic = "site/cmd/#", remote_topic = "${topic}" }
+                queues.declare.jobs { source = cloud, topic_filter = "site/#" }
+                """);
+
+        assertThat(run("route", file, "site/cmd/open")).isEqualTo(ExitCode.OK);
+
+        assertThat(text(out)).isEqualTo("""
+                no bridge matches site/cmd/open
+                bridge down matches it at the source cloud; give cloud as the third argument
+                queue jobs matches it at the source cloud; give cloud as the third argument
+                """);
+    }
+
+    @Test
     void importsTheConnectionsOfMosquitto() throws Exception {
         Path included = Files.createDirectory(directory.resolve("conf.d"));
         Files.writeString(included.resolve("b.conf"), """

@@ -41,7 +41,7 @@ class ConfigurationProblemsTest {
                         "bridges.b.remote: is required",
                         "bridges.b.filter_topic: is required",
                         "bridges.b.remote_topic: is required",
-                        "remotes.r.server: must be host:port without a scheme",
+                        "remotes.r.server: must be host:port, or a URL that starts with one of mqtt://, mqtts://, tcp://, ssl://, tls://, ws://, wss://",
                         "remotes.r.ssl.keyfile: is required with ssl.certfile",
                         "remote: unknown key, the nearest known one is 'remotes'");
         assertThat(sources.problems()).hasSize(13);

@@ -98,10 +98,10 @@ class HandwrittenConfigurationTest {
             bridges.b.filter_topic = "a/1,b/2"        | write a list
             bridges.b.filter_topic = [a, "b/1 "]      | filter_topic starts or ends with a space
             bridges.b.remote_topic = " ${topic}"      | remote_topic starts or ends with a space
-            bridges.b.remote_topic = "site/$topic"    | only ${topic} is replaced
-            bridges.b.remote_topic = "site/{topic}"   | only ${topic} is replaced
-            bridges.b.remote_topic = "site/{2}"       | only ${topic} is replaced
-            bridges.c { remote = r, filter_topic = "a/#", remote_topic = "site/" } | only ${topic} is replaced
+            bridges.b.remote_topic = "site/$topic"    | write ${topic} for the source topic
+            bridges.b.remote_topic = "site/{topic}"   | write ${topic} for the source topic
+            bridges.b.remote_topic = "site/{2}"       | such as ${topic.2}
+            bridges.c { remote = r, filter_topic = "a/#", remote_topic = "site/" } | add ${topic}
             remotes.r.proto_ver = v5                  | no effect on publishing; set bridges.b.proto_ver
             remotes.r.keepalive_s = 1200              | set bridges.b.keepalive_s
             remotes.r.clientid_prefix = site7         | set bridges.b.clientid_prefix

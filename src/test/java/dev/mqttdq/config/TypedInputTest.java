@@ -89,7 +89,7 @@ class TypedInputTest {
             notify.remote | r | belongs at 'notify.at'
             bridges.b.remote_topic | $node/${topic} | write ${node}
             bridges.b.remote_topic | {site_id}/${topic} | write ${site_id}
-            bridges.b.remote_topic | $PLANT/${topic} | ${EMQXDQ_PLANT}
+            bridges.b.remote_topic | $PLANT/${topic} | ${topic.N} for its level N
             bridges.b.filter_topic | a/<node>/# | write ${node}
             bridges.b.filter_topic | a/${ node }/# | write ${node}
             bridges.b.filter_topic | a/${node/# | write ${node}
@@ -99,11 +99,11 @@ class TypedInputTest {
             bridges.b.remote_topic | site-1/${topic.0} | a level N from 1
             bridges.b.remote_topic | site-1/${topic[1]} | ${topic.N}
             bridges.b.filter_topic | !camera/# | exclude_topic
-            bridges.b.remote_topic | $name/${topic} | ${EMQXDQ_NAME}
-            bridges.b.remote_topic | a/${topic | only ${topic} is replaced
+            bridges.b.remote_topic | $name/${topic} | ${topic.N} for its level N
+            bridges.b.remote_topic | a/${topic | write ${topic} for the source topic
             bridges.b.filter_topic | $MQTT_DQ_NODE_NAME/# | write ${node}
             bridges.b.filter_topic | a/%(node)s/# | write ${node}
-            bridges.b.filter_topic | a/${env:PLANT}/# | ${EMQXDQ_PLANT}
+            bridges.b.filter_topic | a/${env:PLANT}/# | write the level itself, or +
             bridges.b.queue.base_dir | ~/queues | write the absolute path
             bridges.b.queue.base_dir | /queues/${node} | only topics, client IDs
             local.password | $cloud_password | ${EMQXDQ_NAME}

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,6 +21,22 @@ final class RefusalCause {
     private static final Pattern SHARED_SUBSCRIPTION = Pattern.compile("\\$share/([\\w.+#${}-]{1,255})");
     private static final Pattern QUOTES = Pattern.compile("^[\"'“”‘’„]|[\"'“”‘’]$");
     private static final Pattern DIGIT_SEPARATOR = Pattern.compile("(?<=\\d)[,._' ](?=\\d{3}(?!\\d))");
+
+    /** Any scheme, also with too few slashes. A URL with credentials has an error of its own. */
+    private static final Pattern URL = Pattern.compile("[A-Za-z][\\w+.-]*:/[^@]*");
+
+    /** What other programs accept for no limit. */
+    private static final Pattern NO_LIMIT = Pattern.compile(
+            "(?i)(-1|0)(\\.0)? ?[a-z]{0,3}|inf(inity|inite)?|∞|un(limited|bounded)|no[ _-]?limit|none|never|forever|max"
+                    + "|no|off|false|disabled?");
+
+    private static final Pattern LIMIT_KEY = Pattern.compile("max|limit|timeout|expiry|retention|dead_letter_bytes");
+    private static final Set<SettingType.Kind> NUMERIC =
+            Set.of(SettingType.Kind.INTEGER, SettingType.Kind.RATE, SettingType.Kind.SIZE, SettingType.Kind.DURATION);
+
+    /** Listed by name, because elsewhere 0 means the opposite: {@code dead_letter_bytes = 0} keeps nothing. */
+    private static final Pattern UNLIMITED_AT_ZERO = Pattern.compile(
+            "(.*\\.)?(max_age|max_hops|max_publish_rate|max_bytes_per_second|max_connects_per_minute|hang_up_timeout_s|ack_timeout)");
 
     /** The kinds of unsupported hash, by their prefix. The text is never quoted, because it may be a password. */
     private static final List<Map.Entry<String, String>> HASH_KINDS = List.of(
@@ -48,6 +65,12 @@ final class RefusalCause {
             String queue = fromVariable ? "<name>" : shared.group(1);
             return "must name a queue as $queue/" + queue + ", which also covers its $share/ subscriptions";
         }
+        // A URL in a variable is not expanded, so there the parser's message is right.
+        if (setting.key().matches("(local\\.)?server")
+                && !fromVariable
+                && URL.matcher(value.toString()).matches()) {
+            return Spellings.SERVER_FORMS;
+        }
         return message
                 + of(setting, value, fromVariable)
                         .map(cause -> " (" + cause + ")")
@@ -69,6 +92,9 @@ final class RefusalCause {
         if (ProcessText.isCorrupted(value.toString())) {
             return Optional.of("it " + ProcessText.problem());
         }
+        if (isLimit(setting) && NO_LIMIT.matcher(value.toString()).matches()) {
+            return Optional.of(withoutLimit(setting));
+        }
         Optional<String> placeholder = StrayPlaceholders.in(setting, value, fromVariable);
         if (placeholder.isPresent() || !(value instanceof String text) || text.length() > LONGEST) {
             return placeholder.map(phrase -> type.takesVariables() ? "it " + phrase : StrayPlaceholders.NO_VARIABLES);
@@ -89,6 +115,25 @@ final class RefusalCause {
             return Optional.of("write the digits without separators");
         }
         return Optional.empty();
+    }
+
+    private static boolean isLimit(Setting setting) {
+        return NUMERIC.contains(Objects.requireNonNull(setting.type()).kind())
+                && LIMIT_KEY.matcher(setting.key()).find();
+    }
+
+    private static String withoutLimit(Setting setting) {
+        String key = setting.key();
+        if (setting.byDefault().equals(SettingType.INFINITY)) {
+            return "write infinity for no limit";
+        }
+        if (key.matches(".*(max_publish_retries|max_deliveries)")) {
+            return "write -1 for no limit";
+        }
+        if (UNLIMITED_AT_ZERO.matcher(key).matches()) {
+            return "write 0 for no limit";
+        }
+        return "it always has a limit, so write a value that is large enough";
     }
 
     private static boolean isPasswordHash(Setting setting) {

@@ -29,7 +29,7 @@ public record SiteValues(String node, Supplier<String> siteId) {
                 && (isTopic(setting) || IDENTITY.matcher(setting.key()).matches());
     }
 
-    private static boolean isTopic(Setting setting) {
+    static boolean isTopic(Setting setting) {
         return TOPIC.matcher(setting.key()).matches();
     }
 

@@ -19,7 +19,12 @@ public final class Spellings {
     private static final Map<String, String> SYNONYMS = Map.of(
             "on", "true", "yes", "true", "off", "false", "no", "false", "5", "v5", "5.0", "v5", "4", "v4", "3.1.1",
             "v4", "3.1", "v3");
-    private static final Pattern URL = Pattern.compile("(?i)(mqtts?|tcp|ssl|tls|wss?)://([^/@]+)(/.*)?");
+    private static final List<String> SCHEMES = List.of("mqtt", "mqtts", "tcp", "ssl", "tls", "ws", "wss");
+    private static final Pattern URL = Pattern.compile("(?i)(" + String.join("|", SCHEMES) + ")://([^/@]+)(/.*)?");
+
+    /** What a broker's {@code server} must be, as a phrase that follows the key. */
+    static final String SERVER_FORMS =
+            "must be host:port, or a URL that starts with one of " + String.join("://, ", SCHEMES) + "://";
 
     private Spellings() {}
 

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.config.value.SitePlaceholders;
+import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.key.KeyExpression;
 import dev.mqttdq.message.TopicTemplate;
 import java.nio.file.Path;
@@ -20,6 +21,8 @@ import java.util.regex.Pattern;
 final class StrayPlaceholders {
 
     static final String NO_VARIABLES = "numbers and booleans cannot use variables";
+
+    private static final String NOT_REPLACED = "has a placeholder that is not replaced; ";
 
     /**
      * Matches the placeholders of Spring, shells, Kubernetes and template engines and, as the whole value, those of
@@ -69,30 +72,46 @@ final class StrayPlaceholders {
         SettingType.Kind kind = Objects.requireNonNull(setting.type()).kind();
         String text = ENV_NAMESPACE.matcher(value.toString()).replaceAll("");
         if (fromVariable) {
-            return SiteValues.appliesTo(setting)
-                            && !setting.key().startsWith("notify.")
-                            && SitePlaceholders.occurIn(text)
-                    ? Optional.of(
-                            "has ${node} or ${site_id} in its variable, which is used verbatim; write the value in"
-                                    + " the configuration")
-                    : Optional.empty();
+            return inVariable(setting, text);
         }
         boolean isFreeText =
                 kind == SettingType.Kind.SECRET || setting.component().getType() == KeyExpression.class;
         if (setting.component().getType() == Path.class && text.startsWith("~/")) {
             return Optional.of("starts with ~, which is not replaced; write the absolute path");
         }
-        // LikelyMistakes explains a misspelled ${topic}, which sends all messages to one topic.
-        String rest = setting.component().getType() == TopicTemplate.class && !new TopicTemplate(text).hasPlaceholders()
-                ? text.replaceAll("(?i)[$<{%(]+topic", "")
-                : text;
-        if (setting.component().getType() == TopicTemplate.class) {
-            rest = TopicTemplate.ANY_PLACEHOLDER.matcher(rest).replaceAll("x");
-        }
+        String rest = isTemplate(setting) ? withoutTopicPlaceholders(text) : text;
         String unreserved = HOMIE_ATTRIBUTE.matcher(rest).replaceAll("/");
         return first(PLACEHOLDER, setting, text)
                 .or(() -> first(BARE_VARIABLE, setting, withoutSecretFileName(setting, text)))
-                .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, unreserved));
+                .or(() -> isFreeText ? Optional.empty() : first(LOOSE, setting, unreserved))
+                .or(() ->
+                        foreignInTemplate(setting, text).map(found -> NOT_REPLACED + TemplateAdvice.insteadOf(found)));
+    }
+
+    private static Optional<String> inVariable(Setting setting, String text) {
+        if (SiteValues.appliesTo(setting) && !setting.key().startsWith("notify.") && SitePlaceholders.occurIn(text)) {
+            return Optional.of(
+                    "has ${node} or ${site_id} in its variable, which is used verbatim; write the value in the configuration");
+        }
+        boolean isUnset = VariableReference.nameIn(text).isPresent();
+        return foreignInTemplate(setting, isUnset ? "" : text).map(found -> NOT_REPLACED + TemplateAdvice.PLACEHOLDERS);
+    }
+
+    private static boolean isTemplate(Setting setting) {
+        return setting.component().getType() == TopicTemplate.class;
+    }
+
+    private static String withoutTopicPlaceholders(String template) {
+        return TopicTemplate.ANY_PLACEHOLDER.matcher(template).replaceAll("x");
+    }
+
+    private static Optional<String> foreignInTemplate(Setting setting, String text) {
+        if (!isTemplate(setting)) {
+            return Optional.empty();
+        }
+        return TemplateAdvice.findForeign(withoutTopicPlaceholders(text)
+                .replace(SitePlaceholders.NODE, "x")
+                .replace(SitePlaceholders.SITE_ID, "x"));
     }
 
     /** A mounted secret is a file that is named like its variable. */
@@ -107,16 +126,15 @@ final class StrayPlaceholders {
                 String name = name(found);
                 boolean mayBeShown = kind != SettingType.Kind.SECRET
                         || (found.group().equals(text) && text.startsWith("${") && name.matches("[A-Z][A-Z0-9_]*"));
-                return Optional.of(
-                        "has a placeholder that is not replaced; " + advice(setting, mayBeShown ? name : "NAME"));
+                return Optional.of(NOT_REPLACED + advice(setting, mayBeShown ? name : "NAME"));
             }
         }
         return Optional.empty();
     }
 
     private static boolean isKnown(Setting setting, String placeholder) {
-        return (TopicTemplate.ANY_PLACEHOLDER.matcher(placeholder).matches()
-                        && setting.component().getType() == TopicTemplate.class)
+        return (isTemplate(setting)
+                        && TopicTemplate.ANY_PLACEHOLDER.matcher(placeholder).matches())
                 || setting.byDefault().equals(placeholder)
                 || (isOfRule(setting) && ClientPlaceholders.occurIn(placeholder))
                 || RESERVED_LEVEL.matcher(placeholder).matches()
@@ -153,16 +171,15 @@ final class StrayPlaceholders {
                         + (name.matches("(?i)u.*") ? ClientPlaceholders.USERNAME : ClientPlaceholders.CLIENT_ID);
             }
             if (setting.key().matches(".*(topic|topic_filter|strip_prefix)")) {
-                return "only the listener's rules replace ${clientid} and ${username}; have each publisher put its name into its topics, and enforce that with such a rule";
+                return "only the listener's rules replace ${clientid} and ${username}; have each publisher put its name into its topics, and enforce that with such a rule"
+                        + (isTemplate(setting) ? ". Then write ${topic.N} for that level" : "");
             }
         }
         if (SiteValues.appliesTo(setting) && name.matches("(?i)site[_.-]?id")) {
             return "write ${site_id}";
         }
-        if (name.matches("(?i)topic(\\.\\d+\\.*)?")) {
-            return setting.component().getType() == TopicTemplate.class
-                    ? "write ${topic}"
-                    : "only remote_topic replaces ${topic}";
+        if (name.matches("(?i)topic(\\.\\d+\\.*)?") && !isTemplate(setting)) {
+            return "only remote_topic replaces ${topic}";
         }
         if (SiteValues.appliesTo(setting) && HOST.matcher(name).matches()) {
             return "write ${node} for the node name, which is the host name by default";
@@ -172,8 +189,20 @@ final class StrayPlaceholders {
                             .formatted(name)
                     + " value, and set that environment variable";
         }
+        if (SiteValues.isTopic(setting) && !name.matches("(?i)(EMQX|MQTT)_?DQ_.*")) {
+            return adviceInTopic(setting, name);
+        }
         String variable = "EMQXDQ_"
                 + name.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_").replaceFirst("^(EMQX|MQTT)_?DQ_", "");
         return "write \"${%s}\" as the whole value, and set that environment variable".formatted(variable);
+    }
+
+    /** A name in a topic usually stands for something in each message, which no environment variable can supply. */
+    private static String adviceInTopic(Setting setting, String name) {
+        if (isTemplate(setting)) {
+            return TemplateAdvice.insteadOf(name);
+        }
+        boolean hasWildcards = setting.key().matches(".*(filter_topic|exclude_topic|topic_filter|strip_prefix)");
+        return hasWildcards ? "write the level itself, or + for any one level" : "write the level itself";
     }
 }

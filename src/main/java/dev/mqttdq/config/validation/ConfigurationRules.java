@@ -118,14 +118,7 @@ public final class ConfigurationRules {
                     path + ".queue.keep_delivered",
                     "must be 0 with topic_interval_ms, which would drop most of a replay");
         }
-        if (bridge.arrivalProperty()
-                && bridge.protoVer() != ProtocolVersion.V5
-                && !bridge.batch().isEnabled()) {
-            findings.refuse(
-                    path + ".arrival_property",
-                    true,
-                    "needs proto_ver = v5 or batch.topic: older protocols do not carry it");
-        }
+        checkArrivalTime(bridge, path);
         TokenRules.check(bridge, path, findings);
         BatchRules.check(configuration, bridge, path, findings);
         String version = path + ".proto_ver";
@@ -139,6 +132,29 @@ public final class ConfigurationRules {
         if (!findings.concern(path + ".filter_topic")) {
             checkFilters(bridge, path);
             ProfileRules.check(path, bridge, findings);
+        }
+    }
+
+    private void checkArrivalTime(BridgeSettings bridge, String path) {
+        if (bridge.arrivalProperty()
+                && bridge.protoVer() != ProtocolVersion.V5
+                && !bridge.batch().isEnabled()) {
+            findings.refuse(
+                    path + ".arrival_property",
+                    true,
+                    "needs proto_ver = v5 or batch.topic: older protocols do not carry it");
+        }
+        String field = bridge.arrivalField();
+        if (field == null || findings.concern(path + ".arrival_field")) {
+            return;
+        }
+        if (bridge.site() != null) {
+            findings.refuse(
+                    path + ".arrival_field",
+                    "must not be set together with site, which recognizes echoes by their payload; use arrival_property");
+        }
+        if (field.equals(bridge.arrivalWrap())) {
+            findings.refuse(path + ".arrival_wrap", "must differ from arrival_field");
         }
     }
 
@@ -206,7 +222,7 @@ public final class ConfigurationRules {
                             prefix.value(),
                             "must be a prefix of every filter_topic, including " + filter.value()));
         }
-        checkLevels(bridge, path);
+        TemplateRules.check(configuration, bridge, path, findings);
         List<TopicFilter> overlapping = bridge.filterTopic().overlapping();
         if (overlapping.isEmpty() || bridge.source().isListener()) {
             return;
@@ -222,28 +238,6 @@ public final class ConfigurationRules {
                     + bridge.source().key()
                     + ".proto_ver is " + bridge.source().protoVer().label()
                     + ": some brokers send such messages twice, and they are forwarded twice");
-        }
-    }
-
-    private void checkLevels(BridgeSettings bridge, String path) {
-        List<TopicFilter> filters = bridge.filterTopic().all();
-        boolean unbounded = bridge.unbatch()
-                || filters.stream().anyMatch(filter -> filter.value().endsWith("#"));
-        if (unbounded || findings.concern(path + ".filter_topic")) {
-            return;
-        }
-        int available = filters.stream()
-                .mapToInt(filter -> bridge.stripped(filter.delivered().value()).split("/", -1).length)
-                .max()
-                .orElse(0);
-        int level = bridge.remoteTopic().highestLevel();
-        if (level > available) {
-            String key = path + ".remote_topic";
-            findings.refuse(
-                    key,
-                    configuration.shown(key, bridge.remoteTopic().value()),
-                    "must not use level " + level + ": the topics of filter_topic end at level " + available
-                            + (bridge.stripPrefix() == null ? "" : ", counted after strip_prefix"));
         }
     }
 

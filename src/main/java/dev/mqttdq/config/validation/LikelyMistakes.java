@@ -29,9 +29,6 @@ public final class LikelyMistakes {
     /** Text that ends with a separator, as in {@code site-${topic}}, is meant to join a level. */
     private static final Pattern JOINED_TO_TOPIC = Pattern.compile("[\\p{L}\\p{N}]\\$\\{topic(\\.\\d+\\.\\.)?}");
 
-    private static final Pattern FOREIGN_PLACEHOLDER =
-            Pattern.compile("(?i)\\$[({]? *topic|\\$\\d|\\{[\\w. ]*+}|<topic>|%(?:topic|[ts])\\b");
-
     private LikelyMistakes() {}
 
     public static void warn(Configuration configuration, ValidationReport findings) {
@@ -117,6 +114,11 @@ public final class LikelyMistakes {
                             ? "; write a list, such as [\"a/1\", \"a/2\"]"
                             : "; a queue has one filter"));
         }
+        // An unquoted # also leaves a slash at the end, and has its own warning.
+        if (values.stream().anyMatch(filter -> filter.endsWith("/")) && !findings.warnsOf(key)) {
+            findings.warn(key + " ends with an empty level, so it matches only topics that end with a slash; remove the"
+                    + " slash, or add # for all levels below");
+        }
         if (values.stream().anyMatch(LikelyMistakes::isPadded)) {
             findings.warn(key + PADDED);
         }
@@ -151,10 +153,9 @@ public final class LikelyMistakes {
                         filter -> filter.value().contains("#") || filter.value().contains("+"));
         // Azure IoT Hub's only telemetry topic ends with a slash.
         boolean isPrefix = topic.endsWith("/") && !topic.endsWith("/messages/events/");
-        if (FOREIGN_PLACEHOLDER.matcher(topic).find() || (hasWildcard && isPrefix)) {
-            findings.warn(key
-                    + " looks like a template or a prefix, but every message goes to this one topic; only ${topic} is"
-                    + " replaced, as in \"site/${topic}\"");
+        if (hasWildcard && isPrefix) {
+            findings.warn(key + " looks like a prefix, but every message goes to this one topic; add ${topic}, as in"
+                    + " \"site/${topic}\"");
         }
     }
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies each rule about likely mistakes to every setting of its kind, so that a new setting is covered too. */
 class EverySettingTest {
@@ -144,6 +145,24 @@ class EverySettingTest {
                 .isEmpty();
     }
 
+    private static String remedyForAPlaceholder(Place place) {
+        if (!place.setting.type().takesVariables()) {
+            return "cannot use variables";
+        }
+        return SiteValues.isTopic(place.setting) ? "level" : "\"${EMQXDQ_CLOUD_X}\"";
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"unlimited", "none", "-1", "0", "infinity", "off"})
+    void aValueThatMeansNoLimitElsewhereIsExplained(String value) {
+        assertFinding(
+                place -> place.key.matches(".*(max_|limits\\.|dead_letter_bytes).*")
+                        && place.kind() != Kind.CHOICE
+                        && !place.setting.type().accepts(value),
+                value,
+                " limit");
+    }
+
     @Test
     void aPlaceholderThatStaysIsNamed() {
         Predicate<Place> standsAlone = place -> !place.key.matches(
@@ -152,10 +171,7 @@ class EverySettingTest {
 
         assertThat(places(standsAlone))
                 .allSatisfy(place -> assertThat(place.findings("${CLOUD_X}"))
-                        .anyMatch(text -> text.contains(
-                                place.setting.type().takesVariables()
-                                        ? "\"${EMQXDQ_CLOUD_X}\""
-                                        : "cannot use variables")));
+                        .anyMatch(text -> text.contains(remedyForAPlaceholder(place))));
         // A second setting is missing for these, so the rule is asked directly.
         assertThat(places(standsAlone.negate()))
                 .allMatch(place ->
