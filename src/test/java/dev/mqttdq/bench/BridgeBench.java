@@ -24,8 +24,8 @@ import org.springframework.util.FileSystemUtils;
  *
  * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v5),
  * {@code max_inflight} (auto), and the peer: {@code mosquitto} or the commit of a release from 0.4.0 on. {@code top}
- * instead measures {@code traffic.count_topics} beside the same build without it. Two services run side by side and
- * take turns, and each figure is the median of their passes.
+ * instead measures {@code traffic.count_topics} beside the same build without it, and {@code arrival} does so for
+ * {@code arrival_field}, with JSON payloads. Two services run side by side and take turns, and each figure is the median of their passes.
  */
 final class BridgeBench {
 
@@ -62,16 +62,16 @@ final class BridgeBench {
     }
 
     private void run() throws Exception {
-        boolean top = peer.equals("top");
-        List<Figures> both = peer.equals("mosquitto")
-                ? List.of(mosquitto(), service(builder -> builder))
-                : inTurns(
-                        builder -> top ? builder : builder.release(peer),
-                        builder -> top ? builder.property("mqtt-dq.traffic.count_topics", "true") : builder);
+        List<Figures> both = switch (peer) {
+            case "mosquitto" -> List.of(mosquitto(), service(builder -> builder));
+            case "top" -> withoutAndWith("traffic.count_topics", "true");
+            case "arrival" -> withoutAndWith("bridges.bench.arrival_field", "time");
+            default -> inTurns(builder -> builder.release(peer), builder -> builder);
+        };
         Figures theirs = both.get(0);
         Figures ours = both.get(1);
         System.out.printf("%n%d messages of %d bytes, QoS %d, %s:%n", messages, PAYLOAD_BYTES, qos, version);
-        print("mqtt-dq", ours, top ? "without topic counts" : peer, theirs);
+        print("mqtt-dq", ours, peer.matches("top|arrival") ? "without the setting" : peer, theirs);
         if (Double.isNaN(theirs.off.perSecond)) {
             System.out.println("\nNaN: the peer stopped before it had sent all messages.");
         }
@@ -80,6 +80,18 @@ final class BridgeBench {
                 "| Source broker to a subscriber that only counts, messages/s | %,.0f |%n", plainSubscriber());
         System.out.printf("| Remote broker's CPU while draining, µs/message | %.1f |%n", ours.remoteCpuMicros);
         System.out.printf("| Service CPU in the first live pass, with JIT, µs/message | %.1f |%n", ours.coldCpuMicros);
+    }
+
+    private List<Figures> withoutAndWith(String setting, String value) throws Exception {
+        return inTurns(builder -> builder, builder -> builder.property("mqtt-dq." + setting, value));
+    }
+
+    private void publishAll(LoadClient publisher) throws IOException, InterruptedException {
+        if (peer.equals("arrival")) {
+            publisher.publishJson(messages, qos, PAYLOAD_BYTES);
+        } else {
+            publisher.publish(messages, qos, PAYLOAD_BYTES);
+        }
     }
 
     /** @param cpuMicros of the service, for each message */
@@ -280,7 +292,7 @@ final class BridgeBench {
             subscriber.forget();
             long cpuBefore = cpu.micros();
             long begun = System.nanoTime();
-            publisher.publish(messages, qos, PAYLOAD_BYTES);
+            publishAll(publisher);
             boolean all = subscriber.awaitArrived(messages);
             live = figure(all ? (subscriber.lastArrival() - begun) / 1e9 : Double.NaN, cpu.micros() - cpuBefore);
         }
@@ -289,7 +301,7 @@ final class BridgeBench {
         try (LoadClient publisher = new LoadClient(local.port(), "publisher")) {
             long cpuBefore = cpu.micros();
             long begun = System.nanoTime();
-            publisher.publish(messages, qos, PAYLOAD_BYTES);
+            publishAll(publisher);
             untilStored.run();
             onto = figure((System.nanoTime() - begun) / 1e9, cpu.micros() - cpuBefore);
         }

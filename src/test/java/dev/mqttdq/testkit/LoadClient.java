@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -35,6 +36,12 @@ public final class LoadClient implements AutoCloseable {
     private static final int PUBCOMP = 7;
     private static final int PUBACK = 4;
     private static final int WINDOW = 1_000;
+    /** The last field of a JSON payload has its number, plus a base that gives it a fixed length. */
+    private static final byte[] JSON_NUMBER = "\"load\":".getBytes(StandardCharsets.UTF_8);
+
+    private static final int JSON_BASE = 1_000_000_000;
+    private static final int JSON_DIGITS = 10;
+
     private static final int TOPICS = 100;
     private static final int TOGETHER = 50;
     private static final long PAUSE_MILLIS = 5_000;
@@ -174,6 +181,31 @@ public final class LoadClient implements AutoCloseable {
         write(packet.toByteArray());
     }
 
+    /** Like {@link #publish(int, int, int)}, with JSON objects of numbers, as from a sensor. */
+    public void publishJson(int messages, int qos, int payloadBytes) throws IOException, InterruptedException {
+        StringBuilder fields = new StringBuilder("{");
+        int length = payloadBytes - JSON_NUMBER.length - JSON_DIGITS - 1;
+        for (int field = 0; fields.length() < length - 20; field++) {
+            fields.append("\"sensor").append(field).append("\":21.50,");
+        }
+        String start = fields + " ".repeat(length - fields.length()) + new String(JSON_NUMBER, StandardCharsets.UTF_8);
+        publish(
+                messages,
+                qos,
+                number -> Map.entry(
+                        "devices/" + number % TOPICS + "/temperature",
+                        (start + (JSON_BASE + number) + "}").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static int numberBefore(byte[] buffer, int end) {
+        int digits = end - 1 - JSON_DIGITS;
+        int name = digits - JSON_NUMBER.length;
+        if (name >= 0 && Arrays.equals(buffer, name, digits, JSON_NUMBER, 0, JSON_NUMBER.length)) {
+            return Integer.parseInt(new String(buffer, digits, JSON_DIGITS, StandardCharsets.UTF_8)) - JSON_BASE;
+        }
+        return ByteBuffer.wrap(buffer).getInt(end - Integer.BYTES);
+    }
+
     private static void putPublish(ByteArrayOutputStream packets, int number, int qos, int payloadBytes) {
         byte[] topic = text("devices/" + number % TOPICS + "/temperature");
         ByteBuffer body = ByteBuffer.allocate(topic.length + 2 + payloadBytes);
@@ -268,7 +300,7 @@ public final class LoadClient implements AutoCloseable {
                 if (qos > 0) {
                     answer(answers, qos == 1 ? PUBACK << 4 : PUBREC << 4, buffer, id);
                 }
-                counter.accept(ByteBuffer.wrap(buffer).getInt(body + length - Integer.BYTES));
+                counter.accept(numberBefore(buffer, body + length));
             }
             case PUBREC -> answer(answers, PUBREL << 4 | 2, buffer, body);
             case PUBREL -> answer(answers, PUBCOMP << 4, buffer, body);
