@@ -25,7 +25,8 @@ import org.springframework.util.FileSystemUtils;
  * <p>Arguments: messages for each figure (100,000), QoS (1), {@code proto_ver} towards the remote (v5),
  * {@code max_inflight} (auto), and the peer: {@code mosquitto} or the commit of a release from 0.4.0 on. {@code top}
  * instead measures {@code traffic.count_topics} beside the same build without it, and {@code arrival} does so for
- * {@code arrival_field}, with JSON payloads. Two services run side by side and take turns, and each figure is the median of their passes.
+ * {@code arrival_field}, with JSON payloads. Two services run side by side and take turns, and each figure is the
+ * median of their passes.
  */
 final class BridgeBench {
 
