@@ -343,7 +343,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     @Override
     public void subscriptionsChanged(Map<String, Options> all) {
-        session.subscribed(all);
+        session.subscribed(all, sessionExpiry);
     }
 
     @Override

@@ -65,6 +65,10 @@ class ListenerConfiguration {
                         Limits.DEFAULT,
                         resources),
                 settings -> ListenerResources.conflicts(settings, environment));
+        // With a shared catalog, clients move between instances, so one file for each instance would not serve them.
+        if (!catalog.isShared()) {
+            listener.storeSessionsIn(catalog);
+        }
         properties.addListener(listener);
         relays.connectOnlyIf(listener::hasFreeDescriptor);
         certificates.watchListener(listener::certificates);

@@ -42,6 +42,7 @@ record ListenerContext(
         ClientReports reports,
         MissingSubscriptions missingSubscriptions,
         Sessions sessions,
+        StoredSessions storedSessions,
         PublisherGate publishers,
         Routing routing,
         SharedBatches batches,

@@ -49,7 +49,8 @@ final class ListenerWiring {
         IncompletePackets incomplete = new IncompletePackets(
                 connectionLimit.incompleteBytes(limits.packetBytes()),
                 channel -> reports.violation(channel.remoteAddress(), connectionLimit.evicted()));
-        Sessions sessions = new Sessions(connectionLimit::sessions, random);
+        StoredSessions storedSessions = new StoredSessions(loop, connectionLimit::sessions);
+        Sessions sessions = new Sessions(connectionLimit::sessions, storedSessions, random);
         PublishBudget budget = new PublishBudget(publishBytes, limits.packetBytes());
         PublisherGate publishers = new PublisherGate(sessions, access, routing, budget, loop);
         routing.sources().beforeDrain(publishers::closeForDrain);
@@ -67,6 +68,7 @@ final class ListenerWiring {
                 reports,
                 new MissingSubscriptions(subscriptions, reports, loop),
                 sessions,
+                storedSessions,
                 publishers,
                 routing,
                 new SharedBatches(loop),

@@ -32,6 +32,7 @@ import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.startup.DataPath;
 import dev.mqttdq.startup.Phases;
+import dev.mqttdq.store.catalog.Catalog;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -76,8 +77,8 @@ import org.springframework.core.annotation.Order;
  * {@link #problem}, and is retried.
  *
  * <p>Threads: {@code queue-listener} opens and closes the port; {@code queue-listener-io} owns all connections and
- * sessions; {@code queue-listener-login-<i>} check passwords, and {@code queue-listener-tls} run handshakes.
- * Thread-safe.
+ * sessions; {@code queue-listener-sessions} writes the sessions' file; {@code queue-listener-login-<i>} check
+ * passwords, and {@code queue-listener-tls} run handshakes. Thread-safe.
  */
 public final class MqttListener
         implements SmartLifecycle, DataPath, ConfigurationListener, RuntimeWarnings, AutoCloseable {
@@ -88,11 +89,13 @@ public final class MqttListener
     /** How long a shutdown waits for wills and QoS 0 messages, which nobody would send again. */
     private static final Duration STORE_GRACE = Duration.ofSeconds(2);
 
+    private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration STORE_POLL = Duration.ofMillis(10);
     private static final Duration CERTIFICATE_POLL = Duration.ofSeconds(2);
 
     private final EventLoopGroup ioThread;
     private final SerialLoop io;
+    private final SerialLoop sessionWriter;
     private final Supplier<Listener> settings;
     private final BooleanSupplier needed;
     private final Environment environment;
@@ -107,7 +110,8 @@ public final class MqttListener
     private volatile @Nullable String problem;
     private volatile boolean begun;
     private @Nullable Future<?> retry;
-    private boolean hasPacketIdRange;
+    private @Nullable SessionFile sessionFile;
+    private boolean hasOpened;
 
     /** @param packetIdRange called once, before the first connection; may block */
     public record Environment(
@@ -147,6 +151,7 @@ public final class MqttListener
         ioThread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("queue-listener-io", true), NioIoHandler.newFactory());
         io = new SerialLoop(ioThread.next(), "queue", "listener", "io", environment.nanoTime(), Waiter.BLOCKING);
+        sessionWriter = new SerialLoop("queue-listener-sessions", environment.nanoTime());
         context = ListenerWiring.createContext(
                 subscriptions,
                 () -> access,
@@ -158,6 +163,11 @@ public final class MqttListener
         Gauge.builder("mqtt_dq_listener_problem", this, listener -> listener.problem == null ? 0 : 1)
                 .description("1 if the listener is enabled but cannot accept connections")
                 .register(environment.meters());
+    }
+
+    /** Lets persistent sessions survive a restart. Call it before the start. */
+    void storeSessionsIn(Catalog catalog) {
+        sessionFile = new SessionFile(catalog);
     }
 
     /** The bound port; empty if the listener is closed. */
@@ -269,6 +279,7 @@ public final class MqttListener
         List<String> warnings = new ArrayList<>();
         context.connectionLimit().warning().ifPresent(warnings::add);
         activeFileUsers().ifPresent(users -> warnings.addAll(users.warnings()));
+        warnings.addAll(context.storedSessions().warnings());
         return warnings;
     }
 
@@ -424,9 +435,10 @@ public final class MqttListener
     }
 
     private List<Problem> open(Listener wanted) {
-        if (!hasPacketIdRange) {
+        if (!hasOpened) {
             context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());
-            hasPacketIdRange = true;
+            restoreSessions();
+            hasOpened = true;
         }
         List<Problem> problems = new ArrayList<>(conflicts.apply(wanted));
         List<Endpoint> free = wanted.endpoints().stream()
@@ -435,6 +447,22 @@ public final class MqttListener
                 .toList();
         problems.addAll(ports.apply(free, wanted.ssl()));
         return problems;
+    }
+
+    /** The task runs before the first connection, because the same thread accepts that. */
+    private void restoreSessions() {
+        SessionFile file = sessionFile;
+        if (file == null) {
+            return;
+        }
+        SessionFile.Content content = file.read(context.sessions().maxRestored());
+        if (!content.sessions().isEmpty()) {
+            log.info("Listener: restored {} sessions", content.sessions().size());
+        }
+        io.execute(() -> {
+            context.storedSessions().open(file, content, sessionWriter::execute);
+            context.sessions().restore(content.sessions(), context);
+        });
     }
 
     private void cannotOpen(String what, SerialLoop running) {
@@ -459,6 +487,7 @@ public final class MqttListener
                 log.warn("Listener: shutdown timed out after {} s", STOP_TIMEOUT.toSeconds());
             }
             endSessions();
+            saveSessions();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -475,7 +504,18 @@ public final class MqttListener
         }
     }
 
-    /** Sessions do not survive the process, so their delayed wills are due. */
+    private void saveSessions() throws InterruptedException {
+        CompletableFuture<Void> saved = new CompletableFuture<>();
+        io.execute(() -> {
+            context.sessions().forgetExpiredSubscriptions();
+            context.storedSessions().flush().thenRun(() -> saved.complete(null));
+        });
+        if (!io.await(saved, SAVE_TIMEOUT)) {
+            log.warn("Listener: stopping before the last changes of its sessions are stored; check the disk");
+        }
+    }
+
+    /** Wills do not survive the process, so the delayed ones are due. */
     private void endSessions() throws InterruptedException {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         io.execute(() -> {
@@ -499,9 +539,10 @@ public final class MqttListener
                 STOP_TIMEOUT);
     }
 
-    /** Ends its thread. Bridges and queues hand it tasks until they have stopped. */
+    /** Ends its threads. Bridges and queues hand it tasks until they have stopped. */
     @Override
     public void close() {
+        sessionWriter.close();
         ioThread.shutdownGracefully(0, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 

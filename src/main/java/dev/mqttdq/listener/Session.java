@@ -136,10 +136,31 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         }
     }
 
+    /** Continues a session of the last run. Its expiry starts again, because the downtime is not the client's fault. */
+    void restore(StoredSession stored) {
+        Duration expiry =
+                Collections.min(List.of(stored.expiry(), context.access().get().maxSessionExpiry()));
+        expiresAtNanos = context.loop().nanoTime() + expiry.toNanos();
+        subscriptions = stored.subscriptions();
+        hasConsumed = true;
+    }
+
+    /** Only meaningful without a connection. */
+    private boolean hasExpired() {
+        return expiresAtNanos - context.loop().nanoTime() <= 0;
+    }
+
+    /** Keeps a restart from reviving a disconnected session. */
+    void forgetSubscriptionsIfExpired() {
+        if (!subscriptions.isEmpty() && hasExpired()) {
+            subscriptions = Map.of();
+            context.storedSessions().remove(name);
+        }
+    }
+
     /** Begins the next connection, after the last has ended. Returns Session Present. */
     boolean begin(ConnectRequest request) {
-        boolean resumed =
-                request.wantsSession() && expiresAtNanos - context.loop().nanoTime() > 0;
+        boolean resumed = request.wantsSession() && !hasExpired();
         // A delayed will is cancelled if the session resumes, and due if it ends (MQTT 5.0 section 3.1.3.2.2).
         if (resumed) {
             discardWill();
@@ -168,8 +189,10 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         connection = client;
     }
 
-    void subscribed(Map<String, Options> all) {
+    /** Also called at the start of each connection. */
+    void subscribed(Map<String, Options> all, Duration expiry) {
         subscriptions = all;
+        context.storedSessions().update(new StoredSession(name, expiry, all));
         if (!all.isEmpty()) {
             hasConsumed = true;
             context.missingSubscriptions().subscribed(this);
@@ -195,6 +218,8 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         connection = null;
         expiresAtNanos = context.loop().nanoTime() + expiry.toNanos();
         unacknowledged = inFlight;
+        // A DISCONNECT can change the expiry.
+        context.storedSessions().update(new StoredSession(name, expiry, subscriptions));
         if (expiry.isZero()) {
             subscriptions = Map.of();
             unacknowledged = Map.of();

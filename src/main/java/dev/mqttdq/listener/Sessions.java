@@ -3,6 +3,7 @@ package dev.mqttdq.listener;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.consume.PacketIds;
 import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -22,7 +23,10 @@ final class Sessions {
     /** Clients with a clean session are remembered too, but cannot evict those that rely on theirs. */
     private static final int MAX_ENDED = 1_000;
 
+    private static final Duration EXPIRY_CHECK = Duration.ofMinutes(1);
+
     private final IntSupplier maxOffline;
+    private final StoredSessions stored;
     private final RandomGenerator random;
     private final Map<ClientName, Session> all = new LinkedHashMap<>();
 
@@ -36,14 +40,35 @@ final class Sessions {
 
     private volatile int packetIdRange;
 
-    Sessions(IntSupplier maxOffline, RandomGenerator random) {
+    Sessions(IntSupplier maxOffline, StoredSessions stored, RandomGenerator random) {
         this.maxOffline = maxOffline;
+        this.stored = stored;
         this.random = random;
     }
 
     /** Any thread may call, before the first connection. */
     void usePacketIdRange(int range) {
         packetIdRange = range;
+    }
+
+    /** After a crash, the clients that were connected add to those that were not. Any thread may call. */
+    int maxRestored() {
+        return (int) Math.min(Integer.MAX_VALUE, 2L * maxOffline.getAsInt());
+    }
+
+    /** Adds the sessions of the last run as disconnected ones. Call it once, before the first connection. */
+    void restore(List<StoredSession> oldestFirst, ListenerContext context) {
+        for (StoredSession earlier : oldestFirst) {
+            Session session = new Session(earlier.name(), newPacketIds(), context);
+            session.restore(earlier);
+            all.put(earlier.name(), session);
+            offline.add(session);
+        }
+        context.loop().repeatFromNow(EXPIRY_CHECK, this::forgetExpiredSubscriptions);
+    }
+
+    void forgetExpiredSubscriptions() {
+        offline.forEach(Session::forgetSubscriptionsIfExpired);
     }
 
     /**
@@ -79,6 +104,7 @@ final class Sessions {
             Session oldest = group.iterator().next();
             group.remove(oldest);
             all.remove(oldest.name());
+            stored.remove(oldest.name());
             oldest.publishWill();
         }
     }

@@ -8,7 +8,9 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.transport.ConnectionLimit;
+import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -17,6 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +35,7 @@ import org.springframework.security.crypto.password.PasswordEncoder;
 final class ListenerFixture implements TestBroker {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);
+    static final int MIN_SESSION_LIMIT = 12_000;
 
     private static final PasswordEncoder ENCODER = PasswordEncoderFactories.createDelegatingPasswordEncoder();
 
@@ -46,13 +51,21 @@ final class ListenerFixture implements TestBroker {
     private volatile boolean queuesOn = true;
 
     private ListenerFixture(Limits limits, LongSupplier nanoTime, Listener settings) {
+        this(limits, nanoTime, settings, () -> 1, ConnectionLimit.Resources.HEAP_ONLY);
+    }
+
+    private ListenerFixture(
+            Limits limits,
+            LongSupplier nanoTime,
+            Listener settings,
+            IntSupplier packetIdRange,
+            ConnectionLimit.Resources resources) {
         this.settings = settings;
         listener = new MqttListener(
                 queues,
                 () -> this.settings,
                 () -> queuesOn,
-                new MqttListener.Environment(
-                        bundles, meters, nanoTime, routing, () -> 1, limits, ConnectionLimit.Resources.HEAP_ONLY));
+                new MqttListener.Environment(bundles, meters, nanoTime, routing, packetIdRange, limits, resources));
     }
 
     /** Listening on return. */
@@ -62,6 +75,19 @@ final class ListenerFixture implements TestBroker {
 
     static ListenerFixture started(Limits limits, LongSupplier nanoTime) {
         ListenerFixture fixture = new ListenerFixture(limits, nanoTime, open(Ports.free()));
+        fixture.start();
+        return fixture;
+    }
+
+    /** Listening on return, with its state in a catalog, and a heap that allows {@link #MIN_SESSION_LIMIT} sessions. */
+    static ListenerFixture storingIn(Catalog catalog, LongSupplier nanoTime, Listener settings) {
+        ListenerFixture fixture = new ListenerFixture(
+                Limits.DEFAULT,
+                nanoTime,
+                settings,
+                () -> PacketIds.nextRange(catalog, new SplittableRandom()),
+                new ConnectionLimit.Resources(64 << 20, () -> Integer.MAX_VALUE, () -> 0));
+        fixture.listener.storeSessionsIn(catalog);
         fixture.start();
         return fixture;
     }

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener;
 
+import static dev.mqttdq.listener.ListenerFixture.open;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBACK;
 import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREC;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +9,8 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.store.disk.file.DiskCatalog;
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
 import io.netty.handler.codec.mqtt.MqttProperties;
@@ -15,6 +18,7 @@ import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -22,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -237,6 +242,27 @@ class SessionsIT {
         after.next(PUBACK);
 
         assertThat(store.texts()).containsExactly("offline", "online");
+    }
+
+    /** {@link RestartedSessionsIT} has the details. */
+    @Test
+    void aSubscriptionSurvivesARestart(@TempDir Path directory) {
+        DiskCatalog catalog = new DiskCatalog(directory);
+        UnaryOperator<MqttMessageBuilders.ConnectBuilder> persistent =
+                connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                        .clientId("worker")
+                        .cleanSession(false);
+        try (ListenerFixture before = ListenerFixture.storingIn(catalog, System::nanoTime, open(Ports.free()));
+                WireClient worker = WireClient.connected(before.port(), persistent)) {
+            worker.subscribe("$queue/jobs");
+        }
+
+        try (ListenerFixture after = ListenerFixture.storingIn(catalog, System::nanoTime, open(Ports.free()));
+                WireClient worker = WireClient.connected(after.port(), persistent)) {
+            after.queues.publish("jobs", "t", "job");
+
+            assertThat(WireClient.text(worker.nextPublish())).isEqualTo("job");
+        }
     }
 
     /** MQTT-3.2.2-2, MQTT-3.2.2-3 and MQTT-3.1.2-23. */

@@ -124,14 +124,7 @@ public final class ClientSubscriptions {
             SubAck code = SubAck.GRANTED_QOS_1;
             if (rejection != null) {
                 subscriptions.remove(topic);
-                connection.subscriptionRefused(context.reports()
-                        .refusedSubscription(
-                                client,
-                                topic,
-                                queuesMeantBy(topic),
-                                rejection.reason(),
-                                rejection.advice(),
-                                isLockedOut(topic)));
+                reportRefusal(topic, rejection);
                 reason = reason == null ? rejection.reason() : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
                 code = mqtt5 ? rejection.code() : SubAck.UNSPECIFIED_ERROR;
@@ -146,6 +139,17 @@ public final class ClientSubscriptions {
                 new MqttFixedHeader(MqttMessageType.SUBACK, false, MqttQoS.AT_MOST_ONCE, false, 0),
                 new MqttMessageIdAndPropertiesVariableHeader(packetId, properties),
                 new MqttSubAckPayload(codes));
+    }
+
+    private void reportRefusal(String topic, Rejection rejection) {
+        connection.subscriptionRefused(context.reports()
+                .refusedSubscription(
+                        client,
+                        topic,
+                        queuesMeantBy(topic),
+                        rejection.reason(),
+                        rejection.advice(),
+                        isLockedOut(topic)));
     }
 
     private @Nullable Rejection subscribe(String asked, Options options) {
@@ -302,12 +306,22 @@ public final class ClientSubscriptions {
         return filter != null && context.access().get().allows(client, filter.value());
     }
 
-    /** Restores the subscriptions of a session. Its client will not subscribe again, so a plain filter always stays. */
+    /**
+     * Restores the subscriptions of a session under the present rules. Its client will not subscribe again, so a plain
+     * filter always stays.
+     */
     public void restore(Map<String, Options> ofSession) {
         ofSession.forEach((topic, options) -> {
             Rejection rejection = subscribe(topic, options);
-            if (rejection != null && Resolution.isPlain(topic)) {
+            if (rejection == null) {
+                return;
+            }
+            boolean stays = Resolution.isPlain(topic);
+            if (stays) {
                 subscriptions.put(topic, new Subscribed(options, rejection));
+            }
+            if (!stays || rejection.equals(Rejection.NOT_ALLOWED)) {
+                reportRefusal(topic, rejection);
             }
         });
         updateConsumers();

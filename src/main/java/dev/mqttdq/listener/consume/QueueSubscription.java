@@ -71,7 +71,7 @@ public final class QueueSubscription implements Subscriber {
     public record Options(List<Integer> identifiers, boolean retainAsPublished, boolean noLocal) {
 
         /** @param identifier 0 if there is none */
-        Options(int identifier, boolean retainAsPublished, boolean noLocal) {
+        public Options(int identifier, boolean retainAsPublished, boolean noLocal) {
             this(identifier == 0 ? List.of() : List.of(identifier), retainAsPublished, noLocal);
         }
 

@@ -39,6 +39,9 @@ public interface Catalog {
     /** Extends a document, with {@link Durability#BEST_EFFORT}. */
     void append(String key, byte[] more);
 
+    /** Makes the appended text of an existing document durable. A shared catalog does nothing. */
+    default void sync(String key) {}
+
     /** Does nothing if the key is missing. */
     void delete(String key);
 

@@ -101,6 +101,12 @@ public final class DiskCatalog implements Catalog {
         }
     }
 
+    @Override
+    public void sync(String key) {
+        Path file = root.resolve(key);
+        DiskErrors.run("cannot write", file, () -> disk.force(file));
+    }
+
     /** Truncates after writing, so that a killed process never leaves an emptied file. */
     private void writeInPlace(Path file, byte[] bytes, boolean append) throws IOException {
         boolean exists = Files.exists(file);
