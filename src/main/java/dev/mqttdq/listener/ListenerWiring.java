@@ -66,7 +66,7 @@ final class ListenerWiring {
                 new Admission(limits, connectionLimit, reports, environment.meters(), logins::backlog),
                 incomplete,
                 reports,
-                new MissingSubscriptions(subscriptions, reports, loop),
+                new MissingSubscriptions(subscriptions, reports, loop, random),
                 sessions,
                 storedSessions,
                 publishers,

@@ -214,6 +214,12 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         return context.access().get().ownGroups(name, queue);
     }
 
+    @Override
+    public boolean mayBeWorkerOf(MessageQueueSettings queue) {
+        boolean onlyPublishes = !hasConsumed && !lastRoute.isEmpty();
+        return !onlyPublishes && context.access().get().allowsWholeQueue(name, queue);
+    }
+
     void disconnected(Duration expiry, Duration willDelay, Map<String, Integer> inFlight) {
         connection = null;
         expiresAtNanos = context.loop().nanoTime() + expiry.toNanos();

@@ -272,6 +272,10 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return StoredMessages.answer(CompletableFuture.supplyAsync(request, loop::execute));
     }
 
+    boolean awaitsConsumer() {
+        return stored().messages() > 0 && managed.dispatched.consumers.get() == 0;
+    }
+
     CompletableFuture<Boolean> awaitsConsumer(String group) {
         return store.groups(new GroupQuery(group, "", GroupQuery.Order.NAME, 1))
                 .thenApplyAsync(

@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -386,18 +387,36 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         return context.settingsOf(name);
     }
 
-    /** Includes the declared queues, because a shared registry may still be loading. */
     @Override
     public List<MessageQueueSettings> groupedQueues() {
+        return knownQueues(MessageQueueSettings::hasGroups);
+    }
+
+    @Override
+    public List<MessageQueueSettings> workerQueues() {
+        return knownQueues(MessageQueueSettings::expectsConsumers);
+    }
+
+    /** Includes the declared queues, because a shared registry may still be loading. */
+    private List<MessageQueueSettings> knownQueues(Predicate<MessageQueueSettings> wanted) {
         Map<String, MessageQueueSettings> byName = new TreeMap<>();
         Stream.of(
                         registry.byName().values().stream().map(QueueDefinition::settings),
                         instances.queuesOfPeers().values().stream(),
                         followed().queues().declared().values().stream().filter(queue -> !registry.isLoaded()))
                 .flatMap(Function.identity())
-                .filter(MessageQueueSettings::hasGroups)
+                .filter(wanted)
                 .forEach(queue -> byName.putIfAbsent(queue.name(), queue));
         return List.copyOf(byName.values());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> awaitsConsumer(String queue) {
+        MessageQueue running = context.subscriptions().running(queue);
+        if (running == null) {
+            return instances.awaitsConsumer(queue);
+        }
+        return CompletableFuture.completedFuture(running.awaitsConsumer());
     }
 
     @Override

@@ -225,6 +225,18 @@ public final class AccessControl {
                 .toList();
     }
 
+    /** Whether a client may read the whole queue, with or without its filter in the subscription. */
+    public boolean allowsWholeQueue(ClientName client, MessageQueueSettings queue) {
+        QueueTopic.Scope whole = queue.hasGroups() ? QueueTopic.Scope.ALL_GROUPS : QueueTopic.Scope.UNGROUPED;
+        String filter = queue.topicFilter().value();
+        String named = "$queue/" + queue.name();
+        // Only the deprecated form names a queue by its filter.
+        Stream<String> forms =
+                queue.name().startsWith("/") ? Stream.of("$q/" + filter) : Stream.of(named, named + "/" + filter);
+        return forms.flatMap(form -> QueueTopic.parse(form).stream())
+                .anyMatch(topic -> scopes(client, topic).contains(whole));
+    }
+
     /** Whether a rule denies some groups before another allows the whole queue. */
     private boolean deniesSomeGroup(ClientName client, QueueTopic topic) {
         FilterLevels queue = new FilterLevels(topic.aclTopic());

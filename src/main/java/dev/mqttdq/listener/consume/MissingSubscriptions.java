@@ -10,13 +10,17 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Names the clients that rely on a session which no longer has their subscriptions, while messages wait for them. Such
- * a client subscribes only once, and so receives nothing after a restart of this service. Confined to the listener's
- * thread.
+ * a client subscribes only once, and so receives nothing after its session has expired or was lost. Confined to the
+ * listener's thread.
  */
 public final class MissingSubscriptions {
 
@@ -25,7 +29,7 @@ public final class MissingSubscriptions {
     /** Also the time that a client has to subscribe. */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** Each check may be a request to another instance. */
+    /** Limits the clients, and also the queues of workers. Each check may be a request to another instance. */
     private static final int CHECKS_PER_INTERVAL = 20;
 
     private static final int MAX_CLIENTS = 1_000;
@@ -39,11 +43,15 @@ public final class MissingSubscriptions {
 
         /** The groups that it may read, and that its ACL rules, user name or client ID single out. */
         List<String> ownGroups(MessageQueueSettings queue);
+
+        /** Whether it may read the whole queue, and is not known as a publisher. A guess. */
+        boolean mayBeWorkerOf(MessageQueueSettings queue);
     }
 
     private final QueueSubscriptions queues;
     private final ClientReports reports;
     private final TaskLoop loop;
+    private final RandomGenerator random;
 
     /** When each was added, the earliest first. */
     private final Map<Client, Long> waiting = new LinkedHashMap<>();
@@ -51,10 +59,12 @@ public final class MissingSubscriptions {
     private final Set<Client> checking = new LinkedHashSet<>();
     private boolean scheduled;
 
-    public MissingSubscriptions(QueueSubscriptions queues, ClientReports reports, TaskLoop loop) {
+    public MissingSubscriptions(
+            QueueSubscriptions queues, ClientReports reports, TaskLoop loop, RandomGenerator random) {
         this.queues = queues;
         this.reports = reports;
         this.loop = loop;
+        this.random = random;
     }
 
     public void watch(Client client) {
@@ -86,31 +96,60 @@ public final class MissingSubscriptions {
                 .limit(CHECKS_PER_INTERVAL)
                 .filter(entry -> now - entry.getValue() >= INTERVAL.toNanos())
                 .forEach(entry -> checking.add(entry.getKey()));
-        List<MessageQueueSettings> grouped = queues.groupedQueues();
         for (Client client : checking) {
             waiting.remove(client);
-            for (MessageQueueSettings queue : grouped) {
-                client.ownGroups(queue).forEach(group -> check(client, queue.name(), group));
+            if (client.isConnected()) {
+                // Its first message may come days later.
+                waiting.put(client, now);
             }
+        }
+        if (!checking.isEmpty()) {
+            queues.groupedQueues().forEach(this::checkDevices);
+            sampleOf(queues.workerQueues()).forEach(this::checkWorkers);
         }
         schedule();
     }
 
-    private void check(Client client, String queue, String group) {
-        if (client.isConnected()) {
-            // Its first message may come days later.
-            watch(client);
+    /** It is random, because taking turns could keep pairing the same clients with the same queues. */
+    private List<MessageQueueSettings> sampleOf(List<MessageQueueSettings> all) {
+        if (all.size() <= CHECKS_PER_INTERVAL) {
+            return all;
         }
-        queues.awaitsConsumer(queue, group)
-                .whenCompleteAsync(
-                        (waits, failure) -> {
-                            if (failure != null) {
-                                log.debug(
-                                        "Cannot check a group of queue {}, whose status has the cause", queue, failure);
-                            } else if (waits && checking.contains(client)) {
-                                reports.missingSubscription(client.displayName(), queue, group);
-                            }
-                        },
-                        loop::execute);
+        int first = random.nextInt(all.size());
+        return IntStream.range(first, first + CHECKS_PER_INTERVAL)
+                .mapToObj(index -> all.get(index % all.size()))
+                .toList();
+    }
+
+    private void checkDevices(MessageQueueSettings queue) {
+        for (Client client : checking) {
+            for (String group : client.ownGroups(queue)) {
+                reportIf(queues.awaitsConsumer(queue.name(), group), List.of(client), queue.name(), group);
+            }
+        }
+    }
+
+    private void checkWorkers(MessageQueueSettings queue) {
+        List<Client> workers = checking.stream()
+                .filter(client -> client.isConnected() && client.mayBeWorkerOf(queue))
+                .toList();
+        if (!workers.isEmpty()) {
+            reportIf(queues.awaitsConsumer(queue.name()), workers, queue.name(), null);
+        }
+    }
+
+    private void reportIf(
+            CompletableFuture<Boolean> awaitsConsumer, List<Client> clients, String queue, @Nullable String group) {
+        awaitsConsumer.whenCompleteAsync(
+                (waits, failure) -> {
+                    if (failure != null) {
+                        log.debug("Cannot check the consumers of queue {}, whose status has the cause", queue, failure);
+                    } else if (waits) {
+                        clients.stream()
+                                .filter(checking::contains)
+                                .forEach(client -> reports.missingSubscription(client.displayName(), queue, group));
+                    }
+                },
+                loop::execute);
     }
 }

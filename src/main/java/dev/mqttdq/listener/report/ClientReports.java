@@ -341,15 +341,20 @@ public final class ClientReports {
         warnAndShow(client, WarningKind.SUBSCRIPTION_SILENT, event, advice);
     }
 
-    public void missingSubscription(String client, String queue, String group) {
+    /** @param group null if the whole queue has no consumer */
+    public void missingSubscription(String client, String queue, @Nullable String group) {
+        String forGroup = group == null ? "" : "for " + Printable.of(group) + " ";
         String event = "client " + Printable.of(client)
-                + " asked to resume a session that has no subscription, and has not subscribed, while messages wait for "
-                + Printable.of(group) + " in queue " + Printable.of(queue);
-        warnAndShow(
+                + " asked to resume a session that has no subscription, and has not subscribed, while messages wait "
+                + forGroup + "in queue " + Printable.of(queue);
+        String advice = "Restart that client, and make it subscribe at each connect";
+        warn(WarningKind.SUBSCRIPTION_MISSING.label(), event + ". " + advice);
+        // With the queue as its flow, the entry does not replace the client's entry for another queue.
+        problems.add(
                 client,
-                WarningKind.SUBSCRIPTION_MISSING,
-                event,
-                "Restart that client, and make it subscribe at each connect");
+                WarningKind.SUBSCRIPTION_MISSING.with(event, advice),
+                List.of(ListenerSources.nameOfQueue(queue)),
+                nanoTime.getAsLong());
     }
 
     /** A plain filter was granted, and a change of the queues or the rules has left it without a queue. */

@@ -39,6 +39,16 @@ public interface QueueSubscriptions {
         return List.of();
     }
 
+    /** The queues that this instance knows, wherever they run, and that expect consumers to be connected. */
+    default List<MessageQueueSettings> workerQueues() {
+        return List.of();
+    }
+
+    /** Whether a queue has a backlog and no consumer. Fails if its owner does not respond. */
+    default CompletableFuture<Boolean> awaitsConsumer(String queue) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /** Whether a group has a backlog and no consumer. Fails if the queue's owner does not respond. */
     default CompletableFuture<Boolean> awaitsConsumer(String queue, String group) {
         return CompletableFuture.completedFuture(false);

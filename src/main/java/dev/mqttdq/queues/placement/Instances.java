@@ -102,6 +102,11 @@ public interface Instances {
         return CompletableFuture.completedFuture(Existence.UNKNOWN);
     }
 
+    /** Asks a queue's owner whether it has a backlog and no consumer. Fails if the owner does not respond. */
+    default CompletableFuture<Boolean> awaitsConsumer(String queue) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /** Asks a queue's owner whether a group has a backlog and no consumer. Fails if the owner does not respond. */
     default CompletableFuture<Boolean> awaitsConsumer(String queue, String group) {
         return CompletableFuture.completedFuture(false);
