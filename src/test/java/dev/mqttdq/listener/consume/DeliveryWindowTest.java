@@ -12,10 +12,13 @@ import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.access.Limits;
+import dev.mqttdq.listener.consume.QueueSubscription.Filter;
 import dev.mqttdq.listener.consume.QueueSubscription.Options;
+import dev.mqttdq.listener.consume.QueueSubscription.Selection;
 import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueTopic;
@@ -23,6 +26,7 @@ import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.time.Duration;
@@ -32,7 +36,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Packet identifiers (MQTT 5.0 section 2.2.1). */
+/** Packet identifiers (MQTT 5.0 section 2.2.1), and the Subscription Identifiers of a delivery. */
 class DeliveryWindowTest {
 
     private static final AccessControl NOBODY = new AccessControl(
@@ -74,17 +78,17 @@ class DeliveryWindowTest {
     }
 
     private OfferResult send() {
-        return window.send(
-                subscription,
-                new Options(0, false, false),
-                new Delivery(
-                        1,
-                        "id",
-                        TopicForm.ORIGINAL,
-                        FakeQueues.message("t", new byte[0], MessageProperties.NONE),
-                        1,
-                        consumed -> {}),
-                () -> {});
+        return window.send(subscription, new Options(0, false, false), delivery(), () -> {});
+    }
+
+    private static Delivery delivery() {
+        return new Delivery(
+                1,
+                "id",
+                TopicForm.ORIGINAL,
+                FakeQueues.message("t", new byte[0], MessageProperties.NONE),
+                1,
+                consumed -> {});
     }
 
     /** The packet identifier of the next message. */
@@ -120,5 +124,23 @@ class DeliveryWindowTest {
         window.acknowledged(id, 0);
 
         assertThat(sentId()).isEqualTo(2);
+    }
+
+    @Test
+    void sendsASubscriptionIdentifierThatSeveralFiltersShareOnce() {
+        subscription.change(new Selection(
+                new Options(0, false, false), List.of(filter("t", 7), filter("+", 7), filter("#", 8)), true));
+
+        subscription.offer(delivery(), () -> {});
+
+        MqttPublishMessage publish = channel.readOutbound();
+        publish.release();
+        assertThat(publish.variableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER))
+                .extracting(property -> (Integer) property.value())
+                .containsExactly(7, 8);
+    }
+
+    private static Filter filter(String topics, int identifier) {
+        return new Filter(new TopicFilter(topics), new Options(identifier, false, false));
     }
 }
