@@ -1,7 +1,9 @@
 """A device with the stock Paho client. It takes instructions on standard input, and prints what happens to it.
 
 usage: device.py PORT NAME VERSION SESSION FILTER...
-SESSION is "clean", "random" (clean, with a new client ID at each wake) or "persistent" (subscribes once).
+SESSION is "clean", "random" (clean, with a new client ID at each wake), "persistent" (subscribes if the server has
+no session) or "once" (persistent, and subscribes only on its first connection).
+A FILTER is relative to devices/NAME, unless it starts with $.
 """
 import contextlib
 import os
@@ -25,10 +27,12 @@ def say(line):
 
 
 def on_connect(client, data, flags, reason, properties):
-    if flags.session_present:
+    has_subscribed = data is not None
+    if flags.session_present or (session == "once" and has_subscribed and not reason.is_failure):
         say("listening")
     elif not reason.is_failure:
-        client.user_data_set([client.subscribe(f"devices/{name}/{end}", 1)[1] for end in filters])
+        topics = [end if end.startswith("$") else f"devices/{name}/{end}" for end in filters]
+        client.user_data_set([client.subscribe(topic, 1)[1] for topic in topics])
     if announces:
         client.publish(f"devices/{name}/state", "online", 1, retain=True)
     while greetings:
@@ -53,7 +57,7 @@ def on_message(client, data, message):
 
 def new_client():
     client_id = f"{name}-{uuid.uuid4()}" if session == "random" else name
-    clean = session != "persistent"
+    clean = session in ("clean", "random")
     options = {}
     if version == "5":
         client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, client_id, protocol=mqtt.MQTTv5)

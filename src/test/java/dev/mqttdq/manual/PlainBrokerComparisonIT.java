@@ -150,23 +150,14 @@ class PlainBrokerComparisonIT {
     @Test
     void aDeviceFaresNoWorseThanAtAPlainBroker(@TempDir Path directory) throws Exception {
         python = Programs.pythonWithPaho();
-        Path passwords = Files.write(
-                directory.resolve("devices.passwd"),
-                Stream.of(independent, duringAnOutage, afterQueueChanges, List.of(expiry, restarts, twoCrashes))
-                        .flatMap(List::stream)
-                        .map(situation -> situation.name + ":secret")
-                        .toList());
-        assertThat(Programs.succeeds(Programs.require("mosquitto_passwd").toString(), "-U", passwords.toString()))
-                .isTrue();
+        Path passwords = passwordFile(
+                directory,
+                Stream.of(independent, duringAnOutage, afterQueueChanges, List.of(expiry, restarts, twoCrashes)));
         try (Mosquitto alone = broker();
                 Mosquitto beside = broker()) {
             plain = alone;
             local = beside;
-            String file = GUIDE.blocks("hocon")
-                    .get(0)
-                    .replace("1884", Integer.toString(listenerPort))
-                    .replace("localhost:1883", local.address())
-                    .replace("devices.passwd", "\"" + passwords + "\"");
+            String file = guideFile(passwords);
             ServiceProcess.Builder builder = ServiceProcess.builder(
                             "plain-broker-comparison", directory.resolve("data"))
                     .config(file);
@@ -195,6 +186,106 @@ class PlainBrokerComparisonIT {
                 runs.forEach(Run::close);
             }
         }
+    }
+
+    /** mosquitto always gets SIGTERM, because it saves its sessions only then and every 30 minutes. */
+    @Test
+    void aClientThatSubscribesOnceReceivesAfterARestart(@TempDir Path directory) throws Exception {
+        python = Programs.pythonWithPaho();
+        List<Situation> killed = subscribingOnce("killed");
+        List<Situation> terminated = subscribingOnce("terminated");
+        Path passwords = passwordFile(directory, Stream.of(killed, terminated));
+        Path sessions = directory.resolve("data/listener-sessions.jsonl");
+        try (Mosquitto alone = broker();
+                Mosquitto beside = broker()) {
+            plain = alone;
+            local = beside;
+            String file = guideFile(passwords)
+                    .replace("rules = [", "rules = [\n{ allow = true, topics = [\"$queue/${username}\"] }");
+            List<String> workers = Stream.concat(killed.stream(), terminated.stream())
+                    .map(Situation::name)
+                    .filter(name -> name.contains("worker"))
+                    .toList();
+            for (String worker : workers) {
+                file += "\nqueues.declare.%1$s.topic_filter = \"devices/%1$s/job/#\"".formatted(worker);
+            }
+            ServiceProcess.Builder builder = ServiceProcess.builder("subscribing-once", directory.resolve("data"))
+                    .config(file);
+            try {
+                start(builder, workers);
+                restartAndPlay(terminated, () -> {
+                    service.terminate();
+                    start(builder, workers);
+                });
+                restartAndPlay(killed, () -> {
+                    await().untilAsserted(() -> assertThat(sessions)
+                            .content()
+                            .contains(killed.stream().map(Situation::name).toList()));
+                    service.kill();
+                    start(builder, workers);
+                });
+            } finally {
+                runs.forEach(Run::close);
+                if (service != null) {
+                    service.close();
+                }
+            }
+        }
+    }
+
+    /** A device and a worker for each protocol. Each worker has a queue with its name. */
+    private static List<Situation> subscribingOnce(String prefix) {
+        List<Situation> situations = new ArrayList<>();
+        for (String version : List.of("3", "5")) {
+            String worker = prefix + "-worker-" + version;
+            situations.add(new Situation(
+                    prefix + "-device-" + version, version + " once cmd/#", run -> run.receives("cmd"), ALL));
+            situations.add(new Situation(worker, version + " once $queue/" + worker, run -> run.receives("job"), ALL));
+        }
+        return situations;
+    }
+
+    private void start(ServiceProcess.Builder builder, List<String> workerQueues) {
+        service = builder.start().awaitReady();
+        service.queues().awaitConnected("commands");
+        workerQueues.forEach(service.queues()::awaitConnected);
+        await().until(() -> Ports.accepts(listenerPort));
+    }
+
+    /** Only the commands are compared, because a server that is killed publishes no will. */
+    private void restartAndPlay(List<Situation> situations, Runnable restartService) {
+        List<Run> pairs = createRuns(situations);
+        sideBySide(pairs, run -> run.device.wake());
+        plain.stop();
+        plain.start();
+        restartService.run();
+        sideBySide(pairs, run -> {
+            run.device.awaitEvent("listening", 2);
+            run.situation.script.accept(run);
+            assertThat(String.join(" ", run.device.commands())).isEqualTo(run.situation.atBroker.commands);
+        });
+        pairs.forEach(Run::close);
+        assertAll(comparisons);
+    }
+
+    private static Path passwordFile(Path directory, Stream<List<Situation>> situations) throws Exception {
+        Path passwords = Files.write(
+                directory.resolve("devices.passwd"),
+                situations
+                        .flatMap(List::stream)
+                        .map(situation -> situation.name + ":secret")
+                        .toList());
+        assertThat(Programs.succeeds(Programs.require("mosquitto_passwd").toString(), "-U", passwords.toString()))
+                .isTrue();
+        return passwords;
+    }
+
+    private String guideFile(Path passwords) {
+        return GUIDE.blocks("hocon")
+                .get(0)
+                .replace("1884", Integer.toString(listenerPort))
+                .replace("localhost:1883", local.address())
+                .replace("devices.passwd", "\"" + passwords + "\"");
     }
 
     private static Mosquitto broker() {
@@ -269,14 +360,18 @@ class PlainBrokerComparisonIT {
     }
 
     private List<Run> prepare(List<Situation> situations) {
+        List<Run> added = createRuns(situations);
+        sideBySide(added, Run::createSessions);
+        return added;
+    }
+
+    private List<Run> createRuns(List<Situation> situations) {
         int first = runs.size();
         for (Situation situation : situations) {
             runs.add(new Run(situation, plain, plain.port()));
             runs.add(new Run(situation, local, listenerPort));
         }
-        List<Run> added = List.copyOf(runs.subList(first, runs.size()));
-        sideBySide(added, Run::createSessions);
-        return added;
+        return List.copyOf(runs.subList(first, runs.size()));
     }
 
     private void play(List<Run> pairs) {
@@ -315,7 +410,10 @@ class PlainBrokerComparisonIT {
             this.broker = broker;
             name = situation.name;
             link = TcpProxy.to(port);
-            device = new PahoDevice(python, name.equals("broken-link") ? link.port() : port, name, situation.firmware);
+            // Not a shared subscription, which mosquitto 2.0.11 does not restore after its restart.
+            String firmware =
+                    isAtService() ? situation.firmware : situation.firmware.replace("$queue/" + name, "job/#");
+            device = new PahoDevice(python, name.equals("broken-link") ? link.port() : port, name, firmware);
         }
 
         boolean isAtService() {
@@ -354,6 +452,11 @@ class PlainBrokerComparisonIT {
             send("cmd", "1", "2", "3");
             device.wake();
             awaitLastCommand();
+        }
+
+        void receives(String level) {
+            send(level, "1", "2", "3");
+            device.awaitEvent("ran 3", 1, Duration.ofSeconds(30));
         }
 
         void greets(String level) {
