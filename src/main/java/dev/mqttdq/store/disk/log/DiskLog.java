@@ -38,8 +38,9 @@ final class DiskLog implements PartitionLog {
     private static final long MIN_SEGMENT_BYTES = 128 * 1024;
 
     /**
-     * Fits into MVStore's write buffer of 1 MB, with the journal's records. A larger batch saves fsyncs, but grows that
-     * buffer each time, which doubles the processor time of storing.
+     * Fits into MVStore's write buffer of 1 MB, with the journal's records. A larger batch saves fsyncs, but doubles
+     * the processor time of storing: {@code Segment.append} discards a grown buffer to save memory, so each such batch
+     * grows a new one.
      */
     private static final long FAST_DEVICE_BATCH_BYTES = 768 * 1024;
 
