@@ -5,7 +5,9 @@ import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Creates and copies settings records by reflection, so that adding a component changes no other code. */
@@ -16,23 +18,34 @@ public final class Records {
         @Override
         protected Shape computeValue(Class<?> type) {
             List<RecordComponent> components = List.of(type.getRecordComponents());
+            Set<String> names =
+                    components.stream().map(RecordComponent::getName).collect(Collectors.toUnmodifiableSet());
             try {
                 Constructor<?> constructor = type.getDeclaredConstructor(
                         components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new));
                 constructor.setAccessible(true);
-                return new Shape(components, constructor);
+                return new Shape(components, names, constructor);
             } catch (NoSuchMethodException e) {
                 throw new IllegalStateException(e);
             }
         }
     };
 
-    private record Shape(List<RecordComponent> components, Constructor<?> constructor) {}
+    private record Shape(List<RecordComponent> components, Set<String> names, Constructor<?> constructor) {}
 
     private Records() {}
 
-    /** A copy with the named components replaced. */
+    /**
+     * A copy with the named components replaced.
+     *
+     * @throws IllegalArgumentException if the record has no component with one of the names
+     */
     public static <R> R copy(Class<R> type, R original, Map<String, ?> replaced) {
+        for (String name : replaced.keySet()) {
+            if (!SHAPES.get(type).names.contains(name)) {
+                throw new IllegalArgumentException(type.getName() + " has no component " + name + "; this is a bug");
+            }
+        }
         return create(
                 type,
                 component -> replaced.containsKey(component.getName())
