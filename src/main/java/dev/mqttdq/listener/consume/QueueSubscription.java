@@ -78,7 +78,6 @@ public final class QueueSubscription implements Subscriber {
         /** One delivery carries the identifiers of all matching subscriptions (3.3.4). */
         private Options withIdentifiersOf(Options other) {
             List<Integer> all = Stream.concat(identifiers.stream(), other.identifiers.stream())
-                    .distinct()
                     .toList();
             return new Options(all, retainAsPublished, noLocal);
         }

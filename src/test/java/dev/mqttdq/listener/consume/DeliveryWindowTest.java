@@ -127,7 +127,7 @@ class DeliveryWindowTest {
     }
 
     @Test
-    void sendsASubscriptionIdentifierThatSeveralFiltersShareOnce() {
+    void repeatsASubscriptionIdentifierThatSeveralFiltersShare() {
         subscription.change(new Selection(
                 new Options(0, false, false), List.of(filter("t", 7), filter("+", 7), filter("#", 8)), true));
 
@@ -137,7 +137,7 @@ class DeliveryWindowTest {
         publish.release();
         assertThat(publish.variableHeader().properties().getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER))
                 .extracting(property -> (Integer) property.value())
-                .containsExactly(7, 8);
+                .containsExactly(7, 7, 8);
     }
 
     private static Filter filter(String topics, int identifier) {
