@@ -7,8 +7,10 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,6 +55,24 @@ class RelayedSubscriptionsIT {
         other.close();
         owner.close();
         broker.close();
+    }
+
+    @Test
+    void aWorkerWithoutASubscriptionIsNamedForTheBacklogAtTheOwner() {
+        owner.queues().update("commands", "\"group_levels\": 0");
+        owner.queues().awaitConnected("commands");
+        Publisher.publishAll(broker, 1, 1, "devices/pump/job");
+
+        try (WireClient worker = WireClient.connected(
+                other.listenerPort(),
+                connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                        .clientId("idle-worker")
+                        .cleanSession(false))) {
+            await().untilAsserted(
+                            () -> assertThat(other.process().get("/status").body())
+                                    .contains("idle-worker asked to resume", "in queue commands"));
+            worker.ping();
+        }
     }
 
     @Test

@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.event.EventListener;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Polls the peers and sends requests to the owners of queues. A subclass says who they are. Thread-safe. */
@@ -147,6 +148,18 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
         return send(
                 queue,
                 request("GET", "/api/v5/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), new byte[0]));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> awaitsConsumer(String queue) {
+        return describe(queue).thenApply(response -> {
+            if (response.status() != 200) {
+                return false;
+            }
+            JsonNode stats = JSON.readTree(response.body()).path("stats");
+            return stats.path("messages").asLong(0) > 0
+                    && stats.path("subscribers").asInt(0) == 0;
+        });
     }
 
     @Override
