@@ -80,7 +80,7 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
 
     @ParameterizedTest
     @ValueSource(strings = {"limits.max_message_count = 2", "limits.max_message_bytes = 25000"})
-    void aSizeLossDetectorTheOldest(String limit) {
+    void aSizeLimitDropsTheOldest(String limit) {
         fill(limit, 5);
         subscribe();
 
