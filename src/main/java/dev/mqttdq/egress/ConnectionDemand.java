@@ -50,6 +50,11 @@ final class ConnectionDemand {
         return shouldShare(isolated) != shared;
     }
 
+    /** Whether the latest attempt has joined the shared connection. */
+    boolean isShared() {
+        return shared;
+    }
+
     private boolean shouldShare(boolean isolated) {
         return enabled && !wantsOwn && !isolated;
     }

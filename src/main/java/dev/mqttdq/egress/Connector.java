@@ -185,6 +185,11 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         sender.close();
     }
 
+    /** Whether it uses the shared connection of {@code connect_on_demand}. */
+    boolean sharesConnection() {
+        return demand.isShared();
+    }
+
     /** Reconnects once nothing is in flight. Only the latest callback runs. */
     void rotateCredentials(Runnable whenConnected) {
         afterRotation = whenConnected;

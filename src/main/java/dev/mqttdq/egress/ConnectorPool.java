@@ -122,8 +122,7 @@ public final class ConnectorPool {
                     settings.remote().address());
         }
         if (settings.remote().connections() == 0) {
-            CredentialRotation rotation = new CredentialRotation(
-                    connectors.stream().map(this::reconnector).toList());
+            CredentialRotation rotation = new CredentialRotation(connectors, runtime.loop());
             RenewedFiles.watch(settings.remote(), runtime, () -> {
                 log.info(
                         "{}: credentials or certificates changed; reconnecting one connection at a time",
@@ -133,12 +132,6 @@ public final class ConnectorPool {
         }
         onEach(Connector::start);
         former.forEach(partition -> runtime.loop().execute(partition::watch));
-    }
-
-    private Consumer<Runnable> reconnector(Connector connector) {
-        return done -> connector
-                .loop()
-                .execute(() -> connector.rotateCredentials(() -> runtime.loop().execute(done)));
     }
 
     /** These former partitions are empty and deleted. */

@@ -1,38 +1,49 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.loop.SerialLoop;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * Reconnects a pool one connection at a time after its credentials or certificates have changed. If the new ones do not
- * work, the rotation stops at the first connection and the others keep publishing. Not thread-safe.
+ * work, the rotation stops at the first connection and the others keep publishing. Belongs to the pool's loop.
  */
 final class CredentialRotation {
 
-    private final List<Consumer<Runnable>> reconnectors;
+    private final List<Connector> connectors;
+    private final SerialLoop loop;
     private int position;
     private int generation;
 
-    /**
-     * @param reconnectors each reconnects one connection, and runs its argument on this object's thread when that has
-     *     succeeded
-     */
-    CredentialRotation(List<Consumer<Runnable>> reconnectors) {
-        this.reconnectors = reconnectors;
+    CredentialRotation(List<Connector> connectors, SerialLoop loop) {
+        this.connectors = connectors;
+        this.loop = loop;
     }
 
     /** Supersedes a rotation in progress, and starts with the connection at which that one stopped. */
     void start() {
         generation++;
-        rotate(generation, reconnectors.size());
+        rotate(generation, connectors.size(), false);
     }
 
-    private void rotate(int rotation, int remaining) {
-        reconnectors.get(position).accept(() -> {
-            if (rotation == generation && remaining > 1) {
-                position = (position + 1) % reconnectors.size();
-                rotate(rotation, remaining - 1);
+    /** @param sharedIsRenewed whether this rotation has replaced the connection of {@code connect_on_demand} */
+    private void rotate(int rotation, int remaining, boolean sharedIsRenewed) {
+        Connector connector = connectors.get(position);
+        connector.loop().execute(() -> {
+            boolean shares = connector.sharesConnection();
+            boolean renewsShared = shares && connector.snapshot().connected();
+            Runnable next = () -> loop.execute(() -> advance(rotation, remaining - 1, sharedIsRenewed || renewsShared));
+            if (shares && sharedIsRenewed) {
+                next.run();
+            } else {
+                connector.rotateCredentials(next);
             }
         });
+    }
+
+    private void advance(int rotation, int remaining, boolean sharedIsRenewed) {
+        if (rotation == generation && remaining > 0) {
+            position = (position + 1) % connectors.size();
+            rotate(rotation, remaining, sharedIsRenewed);
+        }
     }
 }

@@ -189,12 +189,12 @@ final class MessageFilter {
         warnsOfSparkplug = true;
     }
 
-    /** Counts a message that a shared connection discarded, and that the broker will not redeliver. */
+    /** Counts a message that a shared or closing connection discarded, and that the broker will not redeliver. */
     void overflowed(String topic) {
         discard(
                 DropReason.OVERFLOW,
                 topic,
-                "it could not be stored, and the shared connection had to keep reading for its other users",
+                "it could not be stored, and the connection had to keep reading, for its other users or to reconnect",
                 "Publish with QoS 1 and keep " + subscription.source().key() + ".session_expiry_s above 0");
     }
 

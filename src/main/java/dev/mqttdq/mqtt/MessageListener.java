@@ -27,6 +27,6 @@ public interface MessageListener {
      */
     default void sessionCreated() {}
 
-    /** A shared connection discarded a message for this listener that the broker will not redeliver. */
+    /** A shared or closing connection discarded a message for this listener that the broker will not redeliver. */
     default void lost(String topic) {}
 }

@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.settings.ServerAddress;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * One connection attempt and the connection that results from it; never reused. No method blocks. Any thread may call
@@ -22,6 +23,15 @@ public interface MqttConnection {
     /** Whether this attempt has outlasted the connect timeout, because the broker may be loading a stored session. */
     default boolean awaitsSession() {
         return false;
+    }
+
+    /**
+     * Prepares a planned reconnect, so that it loses and repeats no message of any user of the connection. This takes a
+     * bounded time, and never fails. The connection carries no messages afterwards and may be closed, without an event
+     * for the listener. So the caller must then call {@link #disconnectAll}.
+     */
+    default CompletableFuture<?> finishExchanges() {
+        return CompletableFuture.completedFuture(null);
     }
 
     /** Sends DISCONNECT, then waits briefly for the broker to close the connection. */

@@ -232,7 +232,7 @@ public final class SupervisedConnection {
         }
     }
 
-    /** Reconnects at once, because the credentials or certificates have changed. */
+    /** Reconnects without a back-off, because the credentials or certificates have changed. */
     public void reconnect() {
         reconnect("with rotated credentials or certificates");
     }
@@ -247,6 +247,21 @@ public final class SupervisedConnection {
     }
 
     private void reconnect(String why) {
+        Attempt<?> current = attempt;
+        CompletableFuture<?> finished = current == null ? null : current.connection.finishExchanges();
+        if (finished == null || finished.isDone()) {
+            reconnectNow(why);
+            return;
+        }
+        var unused = finished.thenRun(() -> loop.execute(() -> {
+            // Otherwise the connection has ended meanwhile, which serves the same purpose.
+            if (attempt == current) {
+                reconnectNow(why);
+            }
+        }));
+    }
+
+    private void reconnectNow(String why) {
         if (state != State.STOPPED) {
             Attempt<?> replaced = state == State.CONNECTED ? attempt : null;
             stop(MqttConnection::disconnectAll);

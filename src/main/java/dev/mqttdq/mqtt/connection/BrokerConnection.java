@@ -69,11 +69,15 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     /** The filters whose SUBACK is outstanding, oldest first. */
     private final List<String> subscribing = new ArrayList<>();
 
-    // Each of these is set once, when the connection is started, accepted, ready or closed.
+    /** The QoS 1 and 2 messages that the listener has received and not acknowledged. */
+    private int unacknowledged;
+
+    // Each of these is set once, when the connection is started, accepted, ready, finishing or closed.
     private boolean accepted;
     private long startedAtNanos;
     private long acceptedAtNanos;
     private volatile @Nullable PublishWindow window;
+    private volatile @Nullable PlannedClose plannedClose;
     private boolean closed;
 
     public BrokerConnection(
@@ -135,8 +139,12 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         Connack limits = observer.limit(this, profile == null ? connack : connack.within(profile));
         window = new PublishWindow(
                 pipeline().outbound, thread, limits, profile == null ? 0 : profile.rate(), broker.profile());
-        window.holdWhile(observer::holdsPublishing);
+        window.holdWhile(this::holdsPublishing);
         listener.connected(this, limits);
+    }
+
+    private boolean holdsPublishing() {
+        return plannedClose != null || observer.holdsPublishing();
     }
 
     boolean isClosed() {
@@ -154,8 +162,30 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
             return;
         }
         List<InboundPublish> rest = replyListeners.extract(batch);
+        for (InboundPublish publish : rest) {
+            if (publish.qos() != Qos.AT_MOST_ONCE) {
+                unacknowledged++;
+            }
+        }
         if (!rest.isEmpty()) {
             messages.arrived(this, rest);
+        }
+    }
+
+    /** Whether all received messages are acknowledged, and there is room for more. */
+    boolean isReadyForLateMessages() {
+        return unacknowledged == 0 && !budget.isFull();
+    }
+
+    /** Passes on a message that has arrived after DISCONNECT, unless the broker redelivers it. */
+    void arrivedLate(InboundPublish publish) {
+        if (publish.qos() != Qos.AT_MOST_ONCE && !settings.sessionExpiry().isZero()) {
+            return;
+        }
+        if (budget.isFull()) {
+            messages.lost(publish.topic());
+        } else {
+            arrived(List.of(publish));
         }
     }
 
@@ -231,7 +261,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public boolean isTransferring() {
-        return pipeline().outbound.isTransferring() || budget.isFull() || observer.holdsPublishing();
+        return pipeline().outbound.isTransferring() || budget.isFull() || holdsPublishing();
     }
 
     @Override
@@ -260,17 +290,24 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     @Override
     public void acknowledge(int packetId, Qos qos) {
-        execute(() -> pipeline().inbound.acknowledge(packetId, qos));
+        execute(() -> {
+            unacknowledged--;
+            pipeline().inbound.acknowledge(packetId, qos);
+        });
     }
 
     @Override
     public void respond(int packetId, int reasonCode) {
-        execute(() -> pipeline().outbound.send(Packets.puback(packetId, reasonCode)));
+        execute(() -> {
+            unacknowledged--;
+            pipeline().outbound.send(Packets.puback(packetId, reasonCode));
+        });
     }
 
+    /** The silence of a planned close must not be mistaken for the end of the broker's backlog. */
     @Override
     public boolean isCaughtUp() {
-        return pipeline().inbound.isCaughtUp();
+        return plannedClose == null && pipeline().inbound.isCaughtUp();
     }
 
     @Override
@@ -286,6 +323,27 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     @Override
     public boolean isReceiving() {
         return pipeline().keepAlive.isReceiving();
+    }
+
+    @Override
+    public CompletableFuture<?> finishExchanges() {
+        if (window == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (!thread.inEventLoop()) {
+            return CompletableFuture.supplyAsync(this::planClose, thread).thenCompose(PlannedClose::finished);
+        }
+        return planClose().finished();
+    }
+
+    private PlannedClose planClose() {
+        PlannedClose close = plannedClose;
+        if (close == null) {
+            close = new PlannedClose(this, pipeline(), thread);
+            plannedClose = close;
+            close.start(settings.receiving());
+        }
+        return close;
     }
 
     @Override
@@ -321,11 +379,13 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         });
     }
 
-    /** Disconnects, and has its users connect again. */
+    /** Finishes its exchanges, disconnects, and has its users connect again. */
     public void replace(String why) {
         execute(() -> {
-            disconnect();
-            listener.disconnected(RemoteException.ownReconnect(why));
+            var unused = finishExchanges().thenRun(() -> {
+                disconnect();
+                listener.disconnected(RemoteException.ownReconnect(why));
+            });
         });
     }
 

@@ -33,6 +33,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
     private final Arrivals arrivals;
     private final ReadPacer pacer = new ReadPacer();
     private boolean paused;
+    private boolean stopped;
     private boolean closing;
     private boolean hasDelivered;
     private volatile boolean batchOpen;
@@ -143,6 +144,12 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
                         TimeUnit.NANOSECONDS);
     }
 
+    /** Stops reading until {@link #readUntilClosed}. */
+    void stopReading() {
+        stopped = true;
+        updateAutoRead();
+    }
+
     /** Ends backpressure, so that the broker's close is noticed. No further message is delivered. */
     void readUntilClosed() {
         closing = true;
@@ -157,7 +164,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
     }
 
     boolean appliesBackpressure() {
-        return isBudgetExhausted() || loans.isWaiting();
+        return stopped || isBudgetExhausted() || loans.isWaiting();
     }
 
     /** Responses ahead of the first message are read even if the budget is full. */

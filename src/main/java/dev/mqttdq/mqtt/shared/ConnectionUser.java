@@ -6,6 +6,7 @@ import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import java.util.concurrent.CompletableFuture;
 import java.util.Objects;
 
 /**
@@ -46,6 +47,12 @@ abstract class ConnectionUser implements MqttConnection {
     @Override
     public void connect() {
         shared.execute(() -> shared.join(this));
+    }
+
+    @Override
+    public CompletableFuture<?> finishExchanges() {
+        return CompletableFuture.supplyAsync(() -> shared.finishExchanges(this), shared::execute)
+                .thenCompose(finished -> finished);
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ public final class SharedConnection {
 
     /** Status messages that are only being reconfigured register their will again within this time. */
     private static final long WILL_REMOVAL_SECONDS = 5;
+
+    private static final String PLANNED_BY_USER =
+            "with new credentials or certificates, with MQTT 5, or to the primary server";
 
     private final BrokerConnection.Services services;
     private final EventLoop thread;
@@ -104,7 +108,11 @@ public final class SharedConnection {
     private void applyWill() {
         Attempt current = attempt;
         if (current != null && !Objects.equals(current.settings.will(), will)) {
-            reconnect("to change the will");
+            var unused = current.connection.finishExchanges().thenRun(() -> {
+                if (attempt == current) {
+                    reconnect("to change the will");
+                }
+            });
         }
     }
 
@@ -132,13 +140,25 @@ public final class SharedConnection {
         Attempt last = attempt;
         if (users.isEmpty() && last != null) {
             last.discard().disconnect();
+        } else if (last != null && last.finishingFor.contains(user)) {
+            // Nobody else would replace the finished connection.
+            reconnect(PLANNED_BY_USER);
         }
+    }
+
+    CompletableFuture<?> finishExchanges(ConnectionUser user) {
+        Attempt current = attempt;
+        if (current == null || !users.contains(user)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        current.finishingFor.add(user);
+        return current.connection.finishExchanges();
     }
 
     void leaveAndReconnect(ConnectionUser user) {
         if (users.remove(user)) {
             user.left();
-            reconnect("with new credentials or certificates, with MQTT 5, or to the primary server");
+            reconnect(PLANNED_BY_USER);
         }
     }
 
@@ -186,6 +206,9 @@ public final class SharedConnection {
         private final ConnectionSettings settings;
         private final SharedSession session;
         private final BrokerConnection connection;
+        /** The users that have begun a planned reconnect. */
+        private final Set<ConnectionUser> finishingFor = new HashSet<>();
+
         private volatile @Nullable Connack connack;
         private @Nullable Future<?> ticks;
 
@@ -212,8 +235,11 @@ public final class SharedConnection {
 
         @Override
         public void disconnected(RemoteException reason) {
-            discard();
-            notifyUsers(reason);
+            // A planned close can end after the connection has been replaced for another reason.
+            if (attempt == this) {
+                discard();
+                notifyUsers(reason);
+            }
         }
 
         BrokerConnection discard() {

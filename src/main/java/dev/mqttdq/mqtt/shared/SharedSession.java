@@ -145,8 +145,13 @@ final class SharedSession implements MessageListener {
             skipped.add(new Acknowledgement(message));
         }
         if (message.qos() == Qos.AT_MOST_ONCE || !persistent) {
-            receivers(message.topic()).forEach(receiver -> receiver.messages.lost(message.topic()));
+            lost(message.topic());
         }
+    }
+
+    @Override
+    public void lost(String topic) {
+        receivers(topic).forEach(receiver -> receiver.messages.lost(topic));
     }
 
     @Override

@@ -64,7 +64,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
             warnings()
                     .raise(
                             WarningKind.RESUMED_AFTER_REFUSAL,
-                            "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto does with an acl_file"
+                            "%s kept the session '%s' while it refused the credentials, but may have queued nothing for it, as mosquitto 2.0 does with an acl_file"
                                     .formatted(source.displayName(), Printable.of(subscription.wireClientId())),
                             "To change a password without loss, switch to a second account while both are valid");
         }
