@@ -39,6 +39,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
+import dev.mqttdq.mqtt.LargePacketMemory;
 import org.springframework.stereotype.Component;
 
 /**
@@ -82,7 +83,7 @@ public final class Network implements AutoCloseable {
         this.platform = platform;
         this.tls = tls;
         // Separate from the loans of outgoing messages, so that a slow remote does not delay storing.
-        HeapShare largePackets = new HeapShare(MemoryBudget.OF_PROCESS.bufferBytes(), 0);
+        LargePacketMemory largePackets = new LargePacketMemory(MemoryBudget.OF_PROCESS.bufferBytes());
         services = new BrokerConnection.Services(
                 platform, new TargetResolver(platform.blockingTasks(), tls), new ServerVersions(), largePackets);
     }

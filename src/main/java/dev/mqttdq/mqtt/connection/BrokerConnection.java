@@ -8,7 +8,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
-import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.mqtt.LargePacketMemory;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.PublishExchange;
@@ -52,7 +52,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
      * @param largePackets lends the memory for large incoming packets
      */
     public record Services(
-            Platform platform, TargetResolver resolver, ServerVersions versions, HeapShare largePackets) {}
+            Platform platform, TargetResolver resolver, ServerVersions versions, LargePacketMemory largePackets) {}
 
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
@@ -100,7 +100,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
                 broker,
                 platform,
                 budget,
-                services.largePackets,
+                services.largePackets.shareOf(broker),
                 this::arrived,
                 messages::released,
                 ignores -> observer.ignoresPings(this, ignores),

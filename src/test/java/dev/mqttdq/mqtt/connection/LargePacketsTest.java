@@ -2,11 +2,14 @@ package dev.mqttdq.mqtt.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.mqtt.LargePacketMemory;
 import dev.mqttdq.mqtt.PacketLoans;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;
+import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,6 +19,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -94,6 +98,20 @@ class LargePacketsTest {
     }
 
     @Test
+    void stalledDownloadsDoNotDelayTheLocalBroker() {
+        LargePacketMemory all = new LargePacketMemory(3L * LARGE.length);
+        BridgeSettings bridge = BridgeSettingsBuilder.to(1883).build(Path.of("unused"));
+        for (int i = 0; i < 4; i++) {
+            new Connection(all.shareOf(bridge.remote())).send("a", LARGE).readOnce();
+        }
+        Connection local = new Connection(all.shareOf(bridge.source()));
+
+        local.send("b", LARGE).read();
+
+        assertThat(local.topics()).containsExactly("b");
+    }
+
+    @Test
     void aBridgeThatCannotStoreDelaysOthersOnlyOnce() {
         first.send("a", LARGE).send("a", LARGE).read();
 
@@ -132,11 +150,16 @@ class LargePacketsTest {
         final ReceiveBudget budget = new ReceiveBudget(() -> MqttFrameDecoder.LARGE_BYTES);
         final List<InboundPublish> received = new ArrayList<>();
         final ByteBuf unread = Unpooled.buffer().writeBytes(new byte[] {0x20, 2, 0, 0});
-        final InboundHandler inbound =
-                new InboundHandler(channel, new OutboundHandler(channel, 1), budget, memory, this::arrived, id -> {});
+        final InboundHandler inbound;
         private boolean readRequested;
 
         Connection() {
+            this(memory);
+        }
+
+        Connection(HeapShare share) {
+            inbound = new InboundHandler(
+                    channel, new OutboundHandler(channel, 1), budget, share, this::arrived, id -> {});
             channel.freezeTime();
             channel.pipeline()
                     .addLast(
