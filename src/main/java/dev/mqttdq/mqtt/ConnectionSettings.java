@@ -69,6 +69,14 @@ public record ConnectionSettings(
         return receiveMaximum > 0;
     }
 
+    /**
+     * Whether a connection with these settings also serves a user with the other broker settings. A subscriber keeps
+     * its connection when the settings for publishing change.
+     */
+    public boolean serves(BrokerSettings other) {
+        return receiving() ? broker.subscribesLike(other) : broker.equals(other);
+    }
+
     /** Allows the fallback to MQTT 3.1.1 if the broker's {@code proto_ver} is {@code auto}. */
     public ConnectionSettings negotiatingVersion() {
         return with(options.with(

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.Records;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +76,13 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
                 || shared && !before.shareGroup(old).equals(after.shareGroup(now))) {
             return Kind.REBUILD;
         }
+        if (old.source().subscribesLike(now.source())) {
+            return kind(Records.copy(BridgeSettings.class, old, Map.of("source", now.source())), now);
+        }
+        return Kind.REBUILD;
+    }
+
+    private static @Nullable Kind kind(BridgeSettings old, BridgeSettings now) {
         if (now.equals(old)) {
             return null;
         }

@@ -263,6 +263,27 @@ public record BrokerSettings(
         return Stream.concat(Stream.of(broker), link.fallbackServers().stream()).toList();
     }
 
+    /** These settings with defaults for those that no subscribing connection uses, even if publishers share it. */
+    public BrokerSettings forSubscribing() {
+        LinkSettings subscribing = new LinkSettings(
+                null,
+                null,
+                link.maxReconnectDelay(),
+                link.maxConnectsPerMinute(),
+                0,
+                link.clientid(),
+                true,
+                link.requireSiteTags());
+        ProfileOverrides limits = Records.copy(ProfileOverrides.class, profileLimits, Map.of("maxRetainedRate", 0));
+        return Records.copy(
+                BrokerSettings.class, this, Map.of("connections", 0, "link", subscribing, "profileLimits", limits));
+    }
+
+    /** Whether the two differ at most in settings for publishing. */
+    public boolean subscribesLike(BrokerSettings other) {
+        return equals(other) || forSubscribing().equals(other.forSubscribing());
+    }
+
     public BrokerSettings withServer(ServerAddress server) {
         return Records.copy(BrokerSettings.class, this, Map.of("broker", server));
     }

@@ -245,7 +245,7 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized Connack limit(MqttConnection connection, Connack announced) {
         BrokerSettings broker = of(connection).settings.broker();
-        if (!broker.equals(inflightLimit.broker())) {
+        if (!broker.subscribesLike(inflightLimit.broker())) {
             inflightLimit = InflightLimit.none(broker);
         }
         return announced.withInflightAtMost(inflightLimit.messages(), inflightLimit.qos2());

@@ -6,8 +6,8 @@ import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
-import java.util.concurrent.CompletableFuture;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * One user's handle on a {@link SharedConnection}. Like any {@link MqttConnection}, it is over when that connection
@@ -29,7 +29,7 @@ abstract class ConnectionUser implements MqttConnection {
      * thread.
      */
     boolean accepts(ConnectionSettings open) {
-        return open.broker().equals(settings.broker());
+        return open.serves(settings.broker());
     }
 
     abstract void connected(BrokerConnection connection, SharedSession session, Connack connack);

@@ -13,9 +13,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,12 +66,10 @@ public final class SharedConnection {
         }
     }
 
-    /** Whether it is connected with exactly the broker settings of these. Thread-safe. */
+    /** Whether it is connected, and {@linkplain ConnectionSettings#serves serves} these broker settings. Thread-safe. */
     public boolean isConnectedLike(ConnectionSettings settings) {
         Attempt current = attempt;
-        return current != null
-                && current.connack != null
-                && current.settings.broker().equals(settings.broker());
+        return current != null && current.connack != null && current.settings.serves(settings.broker());
     }
 
     /** Thread-safe. */

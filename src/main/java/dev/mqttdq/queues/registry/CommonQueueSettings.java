@@ -31,6 +31,11 @@ public record CommonQueueSettings(
         Publisher publisher,
         @Nullable String problem) {
 
+    public CommonQueueSettings {
+        // A queue reconnects when these settings change, and it never publishes to its source.
+        source = source == null ? null : source.forSubscribing();
+    }
+
     public static CommonQueueSettings of(Configuration configuration, QueueDefinition queue) {
         String name = queue.settings().sourceName();
         Optional<String> problem = SourceRules.problem(configuration, queue.settings(), queue.declared());
