@@ -33,7 +33,6 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.Order;
-import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Watches one ConfigMap through the Kubernetes API, on the thread {@code configmap-watch}. A change has Spring Cloud
@@ -56,7 +55,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final String name;
     private final @Nullable ConfigMapVersions versions;
     private final @Nullable ContextRefresher refresher;
-    private final ConfigurableEnvironment environment;
+    private final ConfigMaps configMaps;
     private final ConfigurationService configurations;
     private final KubernetesEvents events;
     private final Supplier<List<String>> unappliedSettings;
@@ -83,7 +82,7 @@ final class ConfigMapWatch implements SmartLifecycle {
             String name,
             @Nullable ConfigMapVersions versions,
             @Nullable ContextRefresher refresher,
-            ConfigurableEnvironment environment,
+            ConfigMaps configMaps,
             ConfigurationService configurations,
             KubernetesEvents events,
             Supplier<List<String>> unappliedSettings) {
@@ -91,7 +90,7 @@ final class ConfigMapWatch implements SmartLifecycle {
         this.name = name;
         this.versions = versions;
         this.refresher = refresher;
-        this.environment = environment;
+        this.configMaps = configMaps;
         this.configurations = configurations;
         this.events = events;
         this.unappliedSettings = unappliedSettings;
@@ -140,22 +139,27 @@ final class ConfigMapWatch implements SmartLifecycle {
         }
     }
 
-    /** Returns the failure, or an empty text. After a failure, the next poll retries. */
+    /** Returns the failure to read this ConfigMap, or an empty text. While any source is unread, each poll retries. */
     private String refreshPropertySources(@Nullable ConfigMap current) {
-        if (refresher == null || (Objects.equals(current, refreshed) && ConfigMaps.areRead(environment))) {
+        if (refresher == null || (Objects.equals(current, refreshed) && configMaps.areKnown())) {
             return "";
         }
-        propertySourcesRead |= ConfigMaps.areRead(environment);
+        propertySourcesRead |= isRead();
         try {
             refresher.refresh();
         } catch (RuntimeException e) {
             return NestedExceptionUtils.getMostSpecificCause(e).toString();
         }
-        if (!ConfigMaps.areRead(environment)) {
+        if (!isRead()) {
             return "Spring Cloud Kubernetes cannot read it";
         }
         refreshed = current;
         return "";
+    }
+
+    private boolean isRead() {
+        return configMaps.isAnyRead()
+                && !configMaps.unread().contains(new ConfigMaps.Named(ConfigMaps.Kind.CONFIG_MAP, name));
     }
 
     private void applySnapshot(ConfigMapVersions known, @Nullable ConfigMap current, List<ConfigMap> earlier) {

@@ -108,6 +108,12 @@ public class ConfigurationBeans {
         return new KubernetesEvents(configurations.current().nodeName(), Clock.systemUTC());
     }
 
+    @Bean
+    @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
+    RuntimeWarnings unreadSources(ServiceProperties properties, ConfigurationLoader loader) {
+        return new UnreadSources(loader.configMaps(), properties.kubernetes().configMap());
+    }
+
     /** Watches the ConfigMap that is mounted. With the chart, Spring Cloud Kubernetes reads the same one. */
     @Bean
     @ConditionalOnCloudPlatform(CloudPlatform.KUBERNETES)
@@ -127,7 +133,7 @@ public class ConfigurationBeans {
                 name,
                 loader.versions().orElseThrow(),
                 name.equals(springConfigMap(environment)) ? refresher.getObject() : null,
-                environment,
+                loader.configMaps(),
                 configurations,
                 events,
                 () -> unappliedSettings(sources));
@@ -152,7 +158,14 @@ public class ConfigurationBeans {
             return null;
         }
         return new ConfigMapWatch(
-                client.getObject(), name, null, refresher.getObject(), environment, configurations, events, List::of);
+                client.getObject(),
+                name,
+                null,
+                refresher.getObject(),
+                loader.configMaps(),
+                configurations,
+                events,
+                List::of);
     }
 
     /** Null if Spring Cloud Kubernetes reads no ConfigMap. */

@@ -168,6 +168,10 @@ public final class ConfigurationLoader {
         return configFile;
     }
 
+    ConfigMaps configMaps() {
+        return configMaps;
+    }
+
     /** Whether no source is missing; in a cluster, the Kubernetes API may not have responded yet. */
     boolean isComplete() {
         return configMaps.areKnown();
@@ -185,7 +189,7 @@ public final class ConfigurationLoader {
 
     /** The configuration as it would be with this tree in the file. */
     public Configuration load(Map<String, Object> tree) {
-        return load(tree, environment.getPropertySources());
+        return load(tree, configMaps.withLastRead());
     }
 
     /** The configuration as it would be with this version of the ConfigMap. */
