@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LauncherTest {
 
     private static final String BUILDING = "building the class-data archive";
+    private static final Map<String, String> LARGE_MACHINE =
+            Map.of("MQTT_DQ_LOW_MEMORY", "false", "MQTT_DQ_CACHE_DIR", "");
 
     @TempDir
     Path directory;
@@ -45,12 +48,13 @@ class LauncherTest {
     private void installJava(String version, String training) throws IOException {
         Path java = Files.writeString(directory.resolve("java/bin/java"), """
                 #!/bin/sh
+                echo "$*" >>"${0%%/*}/runs"
                 case "$*" in
-                  -Xinternalversion) echo %s ;;
+                  -Xinternalversion) echo %1$s ;;
                   *-client*Inline* | *Inline*-client*) echo "Unrecognized VM option"; exit 1 ;;
-                  *" -version") ;;
+                  *" -version") echo 'openjdk version "%1$s" 2026-01-20' >&2 ;;
                   *extract*) for last; do :; done; /bin/mkdir "$last" ;;
-                  *ClassDataArchive) %s ;;
+                  *ClassDataArchive) %2$s ;;
                   *) echo "LC_ALL=$LC_ALL java $*"
                      # As a service does, it outlives the build.
                      [ -z "$AWAIT" ] || timeout 300 sh -c 'until [ -s "$CACHE_DIRECTORY"/*/stamp ]; do /bin/sleep 0.05; done' ;;
@@ -128,18 +132,62 @@ class LauncherTest {
     @Test
     void keepsTheOptimizingCompilerOnALargeMachine() throws IOException {
         assertThat(launch(Map.of("MQTT_DQ_LOW_MEMORY", "false")))
-                .contains("-XX:MaxRAMPercentage=26 ")
-                .doesNotContain("TieredStopAtLevel", "Serial", "NewSize", "elastic-heap");
+                .contains("-XX:Tier4")
+                .doesNotContain("TieredStopAtLevel", "NewSize", "elastic-heap");
 
         assumeSpareMemory();
         assertThat(launch(Map.of())).doesNotContain("TieredStopAtLevel");
     }
 
     @ParameterizedTest
-    @CsvSource({"JAVA_OPTIONS, -Xmx1g", "JAVA_OPTIONS, -XX:+UseG1GC", "JAVA_TOOL_OPTIONS, -XX:MaxRAMPercentage=75"})
+    @CsvSource({"17.0.1, true", "21.0.5, true", "24, true", "25, false", "26-ea, false"})
+    void aLargeMachineGetsTheSerialCollectorBeforeJava25(String version, boolean serial) throws IOException {
+        installJava(version, "exit 1");
+
+        assertThat(launch(LARGE_MACHINE))
+                .contains(serial ? "Percentage=27 -XX:+UseSerialGC -Xms96m -XX:Tier4" : "Percentage=26 -XX:Tier4");
+    }
+
+    @Test
+    void aLargeMachineRunsJavaOnceBeforeTheService() throws IOException {
+        launch(LARGE_MACHINE);
+
+        assertThat(Files.readAllLines(directory.resolve("java/bin/runs"))).hasSize(2);
+    }
+
+    /** The heap's limit decides the size of the largest message. */
+    @Test
+    void theSerialCollectorLeavesAsMuchHeapAsG1() throws IOException {
+        List<String> chosen = Stream.of(launch(LARGE_MACHINE).split(" "))
+                .filter(word -> word.startsWith("-X"))
+                .toList();
+
+        assertThat(usableGigabytes(chosen))
+                .isGreaterThanOrEqualTo(usableGigabytes(List.of("-XX:MaxRAMPercentage=26", "-XX:+UseG1GC")));
+    }
+
+    /** Asks the real Java, as on a machine with 16 GB. */
+    private static double usableGigabytes(List<String> options) throws IOException {
+        List<String> command = new ArrayList<>(options);
+        command.add(0, Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of("-XX:MaxRAM=16g", "-Duser.language=en", "-XshowSettings:vm", "-version"));
+        Process java = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return Double.parseDouble(output.replaceFirst("(?s).*Max\\. Heap Size[^:]*: ([0-9.]+)G.*", "$1"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "JAVA_OPTIONS, -Xmx1g",
+        "JAVA_OPTIONS, -XX:+UseG1GC",
+        "JAVA_OPTIONS, -XX:+AggressiveHeap",
+        "JAVA_TOOL_OPTIONS, -XX:MaxRAMPercentage=75"
+    })
     void keepsTheOperatorsMemorySettings(String variable, String option) throws IOException {
-        assertThat(launch(Map.of(variable, option, "MQTT_DQ_LOW_MEMORY", "true")))
-                .doesNotContain("NewSize", "elastic-heap", "Serial", "=26", "TieredStopAtLevel");
+        for (String small : List.of("true", "false")) {
+            assertThat(launch(Map.of(variable, option, "MQTT_DQ_LOW_MEMORY", small)))
+                    .doesNotContain("NewSize", "elastic-heap", "Serial", "Percentage=2", "-Xms", "TieredStopAtLevel");
+        }
     }
 
     @Test
