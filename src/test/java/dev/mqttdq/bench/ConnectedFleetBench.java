@@ -55,10 +55,10 @@ final class ConnectedFleetBench {
         devices = (int) Math.min(size, descriptors - Math.max(300, descriptors / 10));
     }
 
-    void connected() throws Exception {
+    void connected(Pauses pauses) throws Exception {
         writeUsers(devices);
         int port = Ports.free();
-        try (ServiceProcess service = configure(builder("one", 512), port, List.of("commands"))
+        try (ServiceProcess service = configure(pauses.record(builder("one", 512)), port, List.of("commands"))
                 .start()
                 .awaitReady()) {
             heading(devices, "connected devices");
@@ -75,6 +75,7 @@ final class ConnectedFleetBench {
             row("Idle, % of a core", idlePercent(service, List.of()));
             row("With a ping from each per minute, % of a core", idlePercent(service, clients));
             assertThat(service.json("/status").path("status").asString()).isEqualTo("ok");
+            pauses.printRows();
         } finally {
             closeClients();
         }

@@ -40,12 +40,13 @@ final class DeviceQueuesBench {
     }
 
     /** Stores commands for absent devices, kills the service, and lets each device fetch its own. */
-    void fleet() throws Exception {
+    void fleet(Pauses pauses) throws Exception {
         ServiceProcess.Builder builder = QueueBench.service(directory.resolve("data"), port, """
     queues.declare.commands {
       source = listener, topic_filter = "devices/+/cmd/#", group_levels = 2, limits.max_group_message_count = 100
     }
     """);
+        pauses.record(builder);
         System.out.printf("| %,d devices with %d commands each | |%n|---|---:|%n", devices, COMMANDS);
         long start = System.nanoTime();
         try (ServiceProcess service = builder.start().awaitReady();
@@ -72,6 +73,7 @@ final class DeviceQueuesBench {
                     (BridgeBench.cpuMicros(service.pid()) - cpu) / (double) (devices * COMMANDS));
             row("Written meanwhile, MB", (writtenBytes(service) - written) / 1e6);
             service.queues().await("commands", counts -> counts.messages() == 0);
+            pauses.printRows();
         }
     }
 

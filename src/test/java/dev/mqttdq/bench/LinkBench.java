@@ -8,6 +8,7 @@ import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.io.IOException;
@@ -16,13 +17,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
  * Measures link utilization, alarm latency and bytes per message while a backlog drains over an emulated link, for this
  * service and for mosquitto's bridge, the latter with default and tuned settings. Arguments are links as
- * {@code KBIT:RTT_MS}, {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
+ * {@code KBIT:RTT_MS}, {@code release [KBIT:RTT_MS...]} to compare with the last release instead of mosquitto,
+ * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
  * {@code retained [LINES...]} for the {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the
  * {@link FlappingLinkBench}, {@code storms [SECONDS]} for the {@link ReconnectStormBench}, or
  * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
@@ -80,11 +83,17 @@ final class LinkBench {
         }
         System.out.println(
                 "| Link | Bridge | Utilization | Alarm latency | Bytes per message |\n|---|---|---:|---:|---:|");
-        for (String link : args.length > 0 ? List.of(args) : List.of("64:600", "10000:600", "50000:20")) {
+        boolean besideRelease = args.length > 0 && args[0].equals("release");
+        List<String> links = besideRelease ? rest : List.of(args);
+        for (String link : links.isEmpty() ? List.of("64:600", "10000:600", "50000:20") : links) {
             LinkBench bench = new LinkBench(link);
-            System.out.println(bench.service());
-            System.out.println(bench.mosquitto(false));
-            System.out.println(bench.mosquitto(true));
+            System.out.println(bench.service("mqtt-dq", builder -> builder));
+            if (besideRelease) {
+                System.out.println(bench.service("Last release", builder -> builder.release(Releases.LATEST)));
+            } else {
+                System.out.println(bench.mosquitto(false));
+                System.out.println(bench.mosquitto(true));
+            }
         }
         if (args.length == 0) {
             System.out.println();
@@ -106,12 +115,12 @@ final class LinkBench {
         return broker;
     }
 
-    private String service() throws Exception {
+    private String service(String title, UnaryOperator<ServiceProcess.Builder> version) throws Exception {
         Path data = Files.createTempDirectory("link-bench");
         try (Mosquitto remote = broker(65_535);
                 Mosquitto local = broker(1_000);
                 EmulatedLink link = linkTo(remote);
-                ServiceProcess service = ServiceProcess.builder("link-bench", data)
+                ServiceProcess service = version.apply(ServiceProcess.builder("link-bench", data))
                         // The default; tests turn the optimizing compiler off.
                         .jvmOption("-XX:TieredStopAtLevel=4")
                         .config(CONFIG.formatted(local.address(), link.port()))
@@ -121,7 +130,7 @@ final class LinkBench {
             service.status().awaitOk("alarms");
             // Stored first, so that the machine does not have to store and drain at once.
             operate(service, "pause");
-            return measure("mqtt-dq", local, remote, link, () -> {
+            return measure(title, local, remote, link, () -> {
                 service.status().await("bulk", stats -> stats.enqueue() >= backlog());
                 operate(service, "resume");
             });

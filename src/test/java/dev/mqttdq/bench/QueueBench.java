@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.springframework.util.FileSystemUtils;
 
-/** Measures message queues, by default on a 256 MB heap. Arguments: a mode and a size; see {@code bench/README.md}. */
+/** Measures message queues, by default on a 256 MB heap. {@code bench/README.md} lists the arguments. */
 final class QueueBench {
 
     private QueueBench() {}
@@ -21,18 +21,20 @@ final class QueueBench {
     public static void main(String[] args) throws Exception {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(5));
         String mode = args.length > 0 ? args[0] : "rates";
-        OptionalInt size = Stream.of(args).skip(1).mapToInt(Integer::parseInt).findFirst();
+        OptionalInt size =
+                Stream.of(args).skip(1).limit(1).mapToInt(Integer::parseInt).findFirst();
         Path directory = Files.createTempDirectory("queue-bench");
         try {
+            Pauses pauses = new Pauses(directory, args.length > 2 ? Launch.valueOf(args[2]) : null);
             switch (mode) {
                 case "rates" -> new QueueRatesBench(directory, size.orElse(20_000)).besideRabbitMq();
                 case "groups" -> new QueueRatesBench(directory, size.orElse(50_000)).withGroups();
                 case "outcomes" -> new QueueRatesBench(directory, size.orElse(50_000)).withOutcomes();
                 case "release" -> new QueueRatesBench(directory, size.orElse(50_000)).besideLastRelease();
-                case "fleet" -> new DeviceQueuesBench(directory, size.orElse(100_000)).fleet();
+                case "fleet" -> new DeviceQueuesBench(directory, size.orElse(100_000)).fleet(pauses);
                 case "create" -> new DeviceQueuesBench(directory, size.orElse(500)).create();
                 case "idle" -> new DeviceQueuesBench(directory, size.orElse(1_000)).idle();
-                case "connected" -> new ConnectedFleetBench(directory, size.orElse(18_000)).connected();
+                case "connected" -> new ConnectedFleetBench(directory, size.orElse(18_000)).connected(pauses);
                 case "commands" -> new ConnectedFleetBench(directory, size.orElse(18_000)).besideRabbitMq();
                 case "cluster" -> new ConnectedFleetBench(directory, size.orElse(13_500)).cluster();
                 case "users" -> new ConnectedFleetBench(directory, size.orElse(100_000)).passwordFile();

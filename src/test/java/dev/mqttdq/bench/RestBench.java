@@ -88,14 +88,16 @@ final class RestBench {
     private static Map<String, Long> residentMegabytes(Map<String, ServiceProcess> services) throws IOException {
         Map<String, Long> megabytes = new LinkedHashMap<>();
         for (Map.Entry<String, ServiceProcess> service : services.entrySet()) {
-            String line = Files.readAllLines(
-                            Path.of("/proc/" + service.getValue().pid() + "/status"))
-                    .stream()
-                    .filter(field -> field.startsWith("VmRSS"))
-                    .findFirst()
-                    .orElseThrow();
-            megabytes.put(service.getKey(), Long.parseLong(line.replaceAll("\\D", "")) / 1024);
+            megabytes.put(service.getKey(), residentMegabytes(service.getValue()));
         }
         return megabytes;
+    }
+
+    static long residentMegabytes(ServiceProcess service) throws IOException {
+        String line = Files.readAllLines(Path.of("/proc/" + service.pid() + "/status")).stream()
+                .filter(field -> field.startsWith("VmRSS"))
+                .findFirst()
+                .orElseThrow();
+        return Long.parseLong(line.replaceAll("\\D", "")) / 1024;
     }
 }
