@@ -12,7 +12,7 @@ import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
-import dev.mqttdq.mqtt.connection.TargetResolver.Target;
+import dev.mqttdq.mqtt.TargetResolver.Target;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;

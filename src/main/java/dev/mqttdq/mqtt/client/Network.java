@@ -7,17 +7,18 @@ import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.mqtt.LargePacketMemory;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionMember;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.TargetResolver;
 import dev.mqttdq.mqtt.VersionStore;
 import dev.mqttdq.mqtt.connection.BrokerConnection;
 import dev.mqttdq.mqtt.connection.NioPlatform;
 import dev.mqttdq.mqtt.connection.ServerVersions;
-import dev.mqttdq.mqtt.connection.TargetResolver;
 import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.mqtt.shared.SharedConnection;
 import dev.mqttdq.mqtt.shared.SharedPublisher;
@@ -39,7 +40,6 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
-import dev.mqttdq.mqtt.LargePacketMemory;
 import org.springframework.stereotype.Component;
 
 /**

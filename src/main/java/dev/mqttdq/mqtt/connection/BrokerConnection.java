@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.TargetResolver;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.Disconnect;
 import dev.mqttdq.mqtt.packet.InboundPublish;

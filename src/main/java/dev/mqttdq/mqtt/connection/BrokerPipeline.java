@@ -7,7 +7,7 @@ import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.ReceiveBudget;
-import dev.mqttdq.mqtt.connection.TargetResolver.Target;
+import dev.mqttdq.mqtt.TargetResolver.Target;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.MqttFrameDecoder;

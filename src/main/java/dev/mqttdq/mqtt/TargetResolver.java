@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt.connection;
+package dev.mqttdq.mqtt;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
