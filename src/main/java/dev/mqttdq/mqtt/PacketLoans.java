@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Borrows memory for one connection's large incoming packets from a {@link HeapShare} that other connections use too, from a
+ * Borrows memory for one connection's large incoming packets from a {@link HeapShare} of several connections, from a
  * packet's header until its message is stored. Belongs to the connection's I/O thread.
  */
 public final class PacketLoans {

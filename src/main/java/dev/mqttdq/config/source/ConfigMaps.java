@@ -129,7 +129,7 @@ public final class ConfigMaps {
                 .toList();
     }
 
-    /** A property source is named {@code kind.name.namespace}, or after the variant of a profile if only that exists. */
+    /** A property source is named {@code kind.name.namespace}, or after a profile's variant if only that exists. */
     private boolean holds(PropertySource<?> source, Named named) {
         String prefix = named.kind.inSourceNames + "." + named.name;
         return source.getName().startsWith(prefix + ".")

@@ -66,7 +66,7 @@ public final class SharedConnection {
         }
     }
 
-    /** Whether it is connected, and {@linkplain ConnectionSettings#serves serves} these broker settings. Thread-safe. */
+    /** Whether it is connected with broker settings that also serve these. Thread-safe. */
     public boolean isConnectedLike(ConnectionSettings settings) {
         Attempt current = attempt;
         return current != null && current.connack != null && current.settings.serves(settings.broker());
