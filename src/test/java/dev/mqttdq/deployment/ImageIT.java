@@ -81,9 +81,10 @@ class ImageIT {
             assertThat(exec(service, "mqtt-dq status || true"))
                     .contains("the data directory stays /data until you move its content to /srv/queue");
 
-            run(
-                    "podman rename \"$1\" mqtt-dq\n" + documented("docker stop").replace("docker ", "podman "),
-                    service.getContainerId());
+            String move = documented("CHANGELOG.md", "docker stop")
+                    .replace("docker ", "podman ")
+                    .replace("mqtt-dq:0.6.0", image);
+            run("podman rename \"$1\" mqtt-dq\n" + move, service.getContainerId());
             service.stop();
             service.start();
 
@@ -216,7 +217,11 @@ class ImageIT {
     }
 
     private String documented(String start) {
-        return ManualPage.read(Path.of("docs/install/container.md")).blocks("sh").stream()
+        return documented("docs/install/container.md", start);
+    }
+
+    private String documented(String page, String start) {
+        return ManualPage.read(Path.of(page)).blocks("sh").stream()
                 .filter(block -> block.startsWith(start))
                 .findFirst()
                 .orElseThrow();
