@@ -24,7 +24,7 @@ public final class MosquittoImport {
                     + " listener.password_file for password_file, and listener.rules for acl_file; see docs/bridges/securing-devices.md";
 
     private static final String PER_LISTENER_WARNING =
-            "WARNING: mosquitto 2.0.20 then queues nothing while mqtt-dq is stopped, and those messages are lost unnoticed;"
+            "WARNING: mosquitto 2.0.12 to 2.0.22 then queues nothing while mqtt-dq is stopped, and those messages are lost unnoticed;"
                     + " set it to false, or test your version with 'mqtt-dq verify --first-hop'";
 
     private MosquittoImport() {}
@@ -66,7 +66,9 @@ public final class MosquittoImport {
         local.put("server", "localhost:1883");
         Optional<Section> listener = config.listeners().stream()
                 .filter(one -> one.header().number(0) > 0)
-                .min(Comparator.comparing(MosquittoImport::usesTls).thenComparing(MosquittoImport::usesWebSocket));
+                .min(Comparator.comparing(MosquittoImport::needsProxy)
+                        .thenComparing(MosquittoImport::usesTls)
+                        .thenComparing(MosquittoImport::usesWebSocket));
         if (listener.isPresent()) {
             connectTo(listener.get(), local);
         } else if (!config.listeners().isEmpty()) {
@@ -74,6 +76,8 @@ public final class MosquittoImport {
         }
         config.global()
                 .last("acl_file")
+                .or(() -> config.global().last("plugin_opt_acl_file"))
+                .or(() -> config.global().last("plugin_opt_config_file"))
                 .ifPresent(
                         option -> local.comment(
                                 option.describe(
@@ -83,9 +87,9 @@ public final class MosquittoImport {
         Optional<Directive> perListener =
                 config.global().last("per_listener_settings").filter(Directive::isTrue);
         perListener.ifPresent(option -> local.comment(option.describe(PER_LISTENER_WARNING)));
-        boolean anonymous = listener.filter(any -> perListener.isPresent())
-                .orElse(config.global())
-                .last("allow_anonymous")
+        Section security = listener.filter(any -> perListener.isPresent()).orElse(config.global());
+        boolean anonymous = listener.flatMap(one -> one.last("listener_allow_anonymous"))
+                .or(() -> security.last("allow_anonymous"))
                 .map(Directive::isTrue)
                 .orElse(config.listeners().isEmpty());
         if (!anonymous && !hasUser) {
@@ -115,6 +119,15 @@ public final class MosquittoImport {
                 .filter(option -> option.number(0) < 2)
                 .ifPresent(option ->
                         local.comment(option.describe("WARNING: also limits the QoS of the bridged messages")));
+        listener.last("enable_proxy_protocol")
+                .ifPresent(
+                        option -> local.comment(
+                                option.describe(
+                                        "WARNING: mqtt-dq sends no PROXY header; connect through the proxy, or add a listener without this option")));
+        listener.last("accept_protocol_versions")
+                .filter(option -> option.words().stream().noneMatch(versions -> versions.contains("5")))
+                .ifPresent(option -> local.comment(option.describe(
+                        "WARNING: without MQTT 5, mqtt-dq loses retain flags and properties; add version 5")));
         if (usesWebSocket(listener)) {
             local.put("transport", "ws");
         }
@@ -127,6 +140,10 @@ public final class MosquittoImport {
                             .describe(
                                     "WARNING: uses TLS; local.server must match its certificate, and it may require a client certificate"));
         }
+    }
+
+    private static boolean needsProxy(Section listener) {
+        return listener.last("enable_proxy_protocol").isPresent();
     }
 
     private static boolean usesTls(Section listener) {

@@ -208,11 +208,24 @@ class MosquittoImportTest {
         "certfile c;port 8883, localhost:8883, uses TLS",
         "listener 1900;allow_anonymous true;listener 1901;allow_anonymous false, localhost:1900, requires authentication",
         "per_listener_settings true;listener 1900;listener 1901;allow_anonymous true, localhost:1900, requires authentication",
+        "allow_anonymous true;listener 1900;listener_allow_anonymous false, localhost:1900, requires authentication",
+        "listener 1900;listener 1901;listener_allow_anonymous true, localhost:1900, requires authentication",
+        "listener 1900;enable_proxy_protocol 2;listener 8883;certfile c, localhost:8883, uses TLS",
+        "listener 1900;enable_proxy_protocol 2, localhost:1900, no PROXY header",
+        "listener 1900;accept_protocol_versions 4, localhost:1900, without MQTT 5",
         "listener 0 /run/m.sock, localhost:1883, Unix sockets"
     })
     void choosesAUsableListener(String listeners, String server, String warning) throws IOException {
         assertThat(load(listeners + ";" + BRIDGE).local().server()).isEqualTo(server);
         assertThat(convert(listeners + ";" + BRIDGE)).contains(warning);
+    }
+
+    @Test
+    void asksForNoLoginAtAListenerThatAllowsAnonymousClients() throws IOException {
+        String listener =
+                "allow_anonymous false;listener 1900;listener_allow_anonymous true;accept_protocol_versions 4, 5;";
+
+        assertThat(convert(listener + BRIDGE + "topic a out")).doesNotContain("WARNING");
     }
 
     @Test
@@ -342,7 +355,9 @@ class MosquittoImportTest {
             topic a out;remote_username u # site        | WARNING: quotes and comments
             topic a out 1 "" ${node}/                   | WARNING: mosquitto uses this text literally
             topic a out;acl_file acl                    | acl_file acl: WARNING
-            per_listener_settings true;topic a out      | per_listener_settings true: WARNING
+            topic a out;plugin_opt_acl_file acl         | plugin_opt_acl_file acl: WARNING
+            topic a out;plugin_opt_config_file dyn.json | plugin_opt_config_file dyn.json: WARNING
+            per_listener_settings true;topic a out      | per_listener_settings true: WARNING: mosquitto 2.0.12 to 2.0.22
             topic a out;listener 1900;mount_point site/ | mount_point site/: WARNING
             topic a out;listener 1900;max_qos 0         | max_qos 0: WARNING
             """)
