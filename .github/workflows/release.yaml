@@ -49,10 +49,12 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      - name: Install podman and the ARM emulator
-        run: sudo apt-get update && sudo apt-get install -y podman qemu-user-static
+      - name: Install podman, the ARM emulator and mosquitto
+        run: sudo apt-get update && sudo apt-get install -y podman qemu-user-static mosquitto mosquitto-clients
       - name: Build
         run: packaging/release amd64 arm64
+      - name: Forward a message through the native image
+        run: .ci/check-image target/release/mqtt-dq-*-image-amd64.tar
       - name: Create the draft
         env:
           GH_TOKEN: ${{ github.token }}

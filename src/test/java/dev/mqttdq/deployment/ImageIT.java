@@ -38,6 +38,7 @@ class ImageIT {
     private static final int BACKLOG = 500;
 
     private static String image;
+    private static Path archive;
 
     private final StatusApi status = new StatusApi(8080);
 
@@ -53,11 +54,17 @@ class ImageIT {
     @BeforeAll
     static void buildAndLoadTheReleaseArchive(@TempDir Path directory) throws IOException {
         image = "mqtt-dq:" + VersionTest.projectVersion();
+        archive = directory.resolve("image.tar");
         run("""
                 packaging/image-archive "$1" "$(dpkg --print-architecture)" "$2"
                 podman untag "mqtt-dq:$1"
                 podman load -i "$2"
-                """, VersionTest.projectVersion(), directory.resolve("image.tar"));
+                """, VersionTest.projectVersion(), archive);
+    }
+
+    @Test
+    void passesTheCheckOfTheReleaseWorkflow() throws IOException {
+        assertThat(run(".ci/check-image \"$1\"", archive)).contains(image + " forwarded a message.");
     }
 
     @Test
