@@ -359,6 +359,8 @@ tests:
   # Bridges whose source broker must keep messages while mqtt-dq is down, each with an unused topic, such as
   # {to-cloud: mqtt-dq/verify}. Publishes 2,600 messages for each. Requires the login Secret.
   firstHop: {}
+  # Whether that broker must also keep QoS 0 messages. Set it to false if your devices use only QoS 1 and 2.
+  firstHopQos0: true
 
 # Annotations of the StatefulSet or Deployment.
 annotations: {}

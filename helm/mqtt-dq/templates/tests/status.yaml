@@ -83,10 +83,12 @@ spec:
           echo "$result"
           case $result in *'"outcome":"failed"'*) exit 1 ;; esac
           {{- end }}
+          {{- /* With --reuse-values, a release of an older chart lacks this value. */}}
+          {{- $qos0 := ternary "&qos0=false" "" (eq (toString .Values.tests.firstHopQos0) "false") }}
           {{- range $bridge, $topic := .Values.tests.firstHop }}
           [ -n "${login:-}" ] || fail "tests.firstHop requires the login Secret"
           result=$({{ $wget }} -q -T 60 -O - --header "Authorization: Basic $login" --post-data '' \
-            "$API/bridges/{{ urlquery $bridge }}/verify?first_hop=true&timeout_s=45&topic={{ urlquery $topic }}") ||
+            "$API/bridges/{{ urlquery $bridge }}/verify?first_hop=true&timeout_s=45&topic={{ urlquery $topic }}{{ $qos0 }}") ||
             fail "Cannot test the first hop of {{ urlquery $bridge }}: check that this bridge exists and that its source is a broker"
           echo "$result"
           case $result in *'"outcome":"failed"'*)

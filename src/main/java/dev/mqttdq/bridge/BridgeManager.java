@@ -37,6 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -307,6 +308,11 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         TestMessage message = new TestMessage();
         enabled(name).follow(message);
         return message;
+    }
+
+    @Override
+    public void recordFirstHop(BridgeSettings tested, @Nullable String failure) {
+        named(List.of(tested.name())).forEach(bridge -> bridge.recordFirstHop(tested.source(), failure));
     }
 
     @Override

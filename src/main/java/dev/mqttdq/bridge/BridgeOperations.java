@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.replay.Replays;
@@ -10,6 +11,7 @@ import dev.mqttdq.store.engine.OrphanQueue;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bridges of this instance, and the operator actions that do not change the configuration. Thread-safe. Each call
@@ -41,6 +43,14 @@ public interface BridgeOperations {
 
     /** Tracks a test message that is about to pass through a bridge, instead of any earlier one. */
     TestMessage follow(String bridge);
+
+    /**
+     * Shows a failed test of a bridge's source broker as a warning, until a test passes or the source changes. Does
+     * nothing if the bridge was removed, or got another source, during the test.
+     *
+     * @param failure its cause and remedy; null if the test passed
+     */
+    void recordFirstHop(BridgeSettings tested, @Nullable String failure);
 
     /**
      * The tap on the messages that this instance delivers. It stays the same for as long as the bridge is configured.

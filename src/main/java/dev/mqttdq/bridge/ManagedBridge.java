@@ -15,6 +15,8 @@ import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.ManagedUnit;
 import dev.mqttdq.lifecycle.UnitState;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.WarningKind;
+import dev.mqttdq.status.WarningRegistry;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.BridgeLogs;
@@ -97,7 +99,11 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     /** Sets the configuration for the next start. A pending purge keeps the old directory. */
     void replace(Configuration next) {
+        BrokerSettings source = settings().source();
         configuration = next;
+        if (!settings().source().equals(source)) {
+            counters.source().registry().clear(WarningKind.FIRST_HOP_FAILED);
+        }
         if (!ownDirectory().equals(directory) && (isWanted() || isRetired())) {
             counters.leftBehind();
             missingCopies.leftBehind();
@@ -195,6 +201,22 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     void follow(TestMessage message) {
         counters.follow(message);
+    }
+
+    /** Any thread may call this. See {@link BridgeOperations#recordFirstHop}. */
+    void recordFirstHop(BrokerSettings tested, @Nullable String failure) {
+        if (!settings().source().equals(tested)) {
+            return;
+        }
+        WarningRegistry warnings = counters.source().registry();
+        if (failure == null) {
+            warnings.clear(WarningKind.FIRST_HOP_FAILED);
+        } else {
+            warnings.raise(
+                    WarningKind.FIRST_HOP_FAILED,
+                    "The last test of the source broker failed, so messages may be lost while mqtt-dq is down",
+                    failure);
+        }
     }
 
     BridgeSnapshot snapshot() {

@@ -50,6 +50,9 @@ final class VerifyCommand implements Callable<Integer> {
             description = "Instead, test how many messages below TOPIC the source broker keeps while mqtt-dq is down.")
     boolean firstHop;
 
+    @Option(names = "--no-qos0", description = "With --first-hop, for a site that uses only QoS 1 and 2: skip QoS 0.")
+    boolean withoutQos0;
+
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
@@ -74,7 +77,7 @@ final class VerifyCommand implements Callable<Integer> {
     public Integer call() {
         String path = "/bridges/" + ServiceClient.encode(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
                 + (count == null ? "" : "&count=" + count) + (firstHop ? "&first_hop=true" : "") + "&timeout_s="
-                + timeout + "&observe=" + !unobserved;
+                + timeout + "&observe=" + !unobserved + (withoutQos0 ? "&qos0=false" : "");
         JsonNode body = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
         if (firstHop && !body.has("first_hop")) {
             throw new CommandFailure(ExitCode.INVALID, "The service does not support --first-hop. Upgrade it");

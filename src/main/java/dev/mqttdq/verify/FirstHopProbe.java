@@ -51,6 +51,10 @@ final class FirstHopProbe {
     static final String QUEUE_ADVICE = "With EMQX, a $queue/ filter loses messages without mq.enable = true,"
             + " mq.auto_create.lastvalue = false and mq.auto_create.regular = {}";
 
+    private static final String SKIP_QOS0_ADVICE = "Only QoS 0 is affected. If your devices use only QoS 1 and 2, leave"
+            + " the broker as it is, and test without QoS 0: the checkbox in the web UI, --no-qos0 in the command,"
+            + " qos0=false in the API, or tests.firstHopQos0: false in the chart";
+
     /** QoS 0 messages share the queue of the others, so a few show whether the broker keeps them at all. */
     private static final int MAX_QOS0_COUNT = 100;
 
@@ -97,8 +101,12 @@ final class FirstHopProbe {
         try {
             checkSettings();
             subscribe();
-            measure(Qos.AT_MOST_ONCE, Math.min(request.count(), MAX_QOS0_COUNT));
-            measure(Qos.AT_LEAST_ONCE, request.count());
+            boolean losesQos0 =
+                    request.qos0() && !keepsAll(Qos.AT_MOST_ONCE, Math.min(request.count(), MAX_QOS0_COUNT));
+            boolean keepsQos1 = keepsAll(Qos.AT_LEAST_ONCE, request.count());
+            if (losesQos0 && keepsQos1) {
+                problems.add(SKIP_QOS0_ADVICE);
+            }
         } catch (IOException e) {
             problems.add("The probe failed at " + source.displayName() + ": " + e.getMessage());
         } finally {
@@ -159,7 +167,8 @@ final class FirstHopProbe {
         }
     }
 
-    private void measure(Qos qos, int count) throws IOException {
+    /** Records the result, and any loss with its remedy. */
+    private boolean keepsAll(Qos qos, int count) throws IOException {
         int first = published;
         publish(qos, count);
         try (Subscriber subscriber = new Subscriber(SESSION_EXPIRY, first, count)) {
@@ -174,6 +183,7 @@ final class FirstHopProbe {
                 reportLoss(qos, count, kept);
             }
             subscriber.goOffline();
+            return kept == count;
         }
     }
 
@@ -183,8 +193,8 @@ final class FirstHopProbe {
             remedy =
                     "Raise max_queued_messages (mosquitto), or raise mqtt.max_mqueue_len and set force_shutdown.enable = false (EMQX)";
         } else if (qos.atMost(source.subscribeQos()) == Qos.AT_MOST_ONCE) {
-            remedy =
-                    "Set queue_qos0_messages true (mosquitto) or mqtt.mqueue_store_qos0 = true (EMQX), or use only QoS 1 and 2";
+            remedy = "Set queue_qos0_messages true (mosquitto, which then queues them without a limit for every offline"
+                    + " session) or mqtt.mqueue_store_qos0 = true (EMQX)";
         } else {
             // That explains the loss of the QoS 0 messages too, whatever the broker's setting for them.
             problems.clear();

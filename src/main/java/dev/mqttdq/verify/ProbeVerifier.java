@@ -74,7 +74,7 @@ final class ProbeVerifier implements Verifier {
                             .formatted(bridge.name()));
         }
         if (request.firstHop()) {
-            return exclusively(bridge, () -> new FirstHopProbe(bridge, request, network, deadline).run());
+            return exclusively(bridge, () -> testFirstHop(bridge, request, deadline));
         }
         Route route = routes.stream()
                 .filter(one -> one.bridge().equals(bridge.name()) && one.excludedBy() == null)
@@ -121,6 +121,13 @@ final class ProbeVerifier implements Verifier {
                                 tls,
                                 deadline)
                         .run());
+    }
+
+    private Verification testFirstHop(BridgeSettings bridge, Request request, Deadline deadline) {
+        Verification result = new FirstHopProbe(bridge, request, network, deadline).run();
+        boolean failed = result.outcome() == Verification.Outcome.FAILED;
+        bridges.recordFirstHop(bridge, failed ? result.reason() : null);
+        return result;
     }
 
     private Verification exclusively(BridgeSettings bridge, Supplier<Verification> probe) {

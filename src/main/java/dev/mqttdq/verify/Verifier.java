@@ -19,8 +19,10 @@ public interface Verifier {
      * @param topic the topic at the source
      * @param observe false to open no connection to the destination
      * @param firstHop true to test what the source keeps for a disconnected session, on a topic below the given one
+     * @param qos0 whether that test also requires the source to keep QoS 0 messages
      */
-    record Request(String bridge, String topic, int count, Duration timeout, boolean observe, boolean firstHop) {
+    record Request(
+            String bridge, String topic, int count, Duration timeout, boolean observe, boolean firstHop, boolean qos0) {
 
         private static final int MAX_COUNT = 1_000;
         private static final int MAX_FIRST_HOP_COUNT = 50_000;
@@ -30,7 +32,7 @@ public interface Verifier {
 
         /** Creates the request for an end-to-end probe. */
         public Request(String bridge, String topic, int count, Duration timeout, boolean observe) {
-            this(bridge, topic, count, timeout, observe, false);
+            this(bridge, topic, count, timeout, observe, false, false);
         }
 
         public Request {

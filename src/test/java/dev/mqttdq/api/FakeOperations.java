@@ -5,6 +5,7 @@ import dev.mqttdq.bridge.DeliveryTap;
 import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Knows the bridges that a test made up; writes down what it is asked to do. */
 final class FakeOperations implements BridgeOperations, QueueContents {
@@ -69,6 +71,11 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     @Override
     public void retry(String bridge) {
         call("retry", bridge, isConfigured(bridge));
+    }
+
+    @Override
+    public void recordFirstHop(BridgeSettings tested, @Nullable String failure) {
+        call("recordFirstHop", tested.name(), isConfigured(tested.name()));
     }
 
     @Override

@@ -153,7 +153,9 @@ class ChartOptionsTest {
 
         assertThat(Script.run(render, "tests.verify.up=a")).doesNotContain("first_hop");
         assertThat(Script.run(render, "tests.firstHop.up=a/b"))
-                .contains("/bridges/up/verify?first_hop=true&timeout_s=45&topic=a%2Fb");
+                .contains("/bridges/up/verify?first_hop=true&timeout_s=45&topic=a%2Fb\"");
+        assertThat(Script.run(render, "tests.firstHop.up=a/b,tests.firstHopQos0=false"))
+                .contains("topic=a%2Fb&qos0=false\"");
     }
 
     private static String example(String name) throws IOException {

@@ -38,11 +38,12 @@ class VerifyController {
             @RequestParam(required = false) @Nullable Integer count,
             @RequestParam(name = "timeout_s", defaultValue = "15") int timeout,
             @RequestParam(defaultValue = "true") boolean observe,
-            @RequestParam(name = "first_hop", defaultValue = "false") boolean firstHop) {
+            @RequestParam(name = "first_hop", defaultValue = "false") boolean firstHop,
+            @RequestParam(defaultValue = "true") boolean qos0) {
         int messages = Objects.requireNonNullElse(count, firstHop ? DEFAULT_FIRST_HOP_COUNT : DEFAULT_COUNT);
         try {
-            return PluginApi.json(verifier.verify(
-                    new Verifier.Request(bridge, topic, messages, Duration.ofSeconds(timeout), observe, firstHop)));
+            return PluginApi.json(verifier.verify(new Verifier.Request(
+                    bridge, topic, messages, Duration.ofSeconds(timeout), observe, firstHop, qos0)));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         } catch (Verifier.BusyException e) {
