@@ -137,7 +137,7 @@ async function showsWhatSavingDoes() {
   await page.locator('.field.bad').waitFor({state: 'detached'});
   await button('Review …').click();
   const plan = await dialog.innerText();
-  for (const step of [/Rebuild to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Purge the queue of plant-north/]) {
+  for (const step of [/Reconnect the destination of to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Purge the queue of plant-north/]) {
     assert.match(plan, step);
   }
   assert.doesNotMatch(plan, /Reconnect the source/);
@@ -174,7 +174,7 @@ async function undoesAChange() {
   await look('versions');
   for (const number of [5, 6]) {
     await press(version(number).getByRole('button', {name: 'Restore …'}));
-    await dialog.getByText('Rebuild').waitFor();
+    await dialog.getByText('Reconnect the destination of').waitFor();
     await press(dialog.getByRole('button', {name: 'Restore'}));
     await page.getByText(`Version ${number} restored`).waitFor();
   }

@@ -83,9 +83,10 @@ export const resend = (place, which) => call('POST', `${place}/resend?${new URLS
 export const deleteMessages = (place, which) => call('DELETE', `${place}?${new URLSearchParams(which)}`);
 /** Which bridges and queues take a topic of a broker. */
 export const route = (topic, broker) => call('GET', `route?${new URLSearchParams({topic, broker})}`);
-export const remoteTopic = (topic, remote_topic, strip_prefix) =>
-  call('GET', `route/preview?${new URLSearchParams({topic, remote_topic, strip_prefix})}`);
-export const verifyFirstHop = (bridge, topic) => call('POST', `bridges/${at(bridge)}/verify?first_hop=true&timeout_s=45&topic=${at(topic)}`);
+export const remoteTopic = (topic, remote_topic, strip_prefix, filters) =>
+  call('GET', `route/preview?${new URLSearchParams([...Object.entries({topic, remote_topic, strip_prefix}), ...filters])}`);
+export const verifyFirstHop = (bridge, topic, qos0) =>
+  call('POST', `bridges/${at(bridge)}/verify?first_hop=true&qos0=${qos0}&timeout_s=45&topic=${at(topic)}`);
 export const diagnosticsUrl = `${BASE}diagnostics`;
 export const schema = () => call('GET', 'configuration.schema.json');
 /** Of the REST API, in OpenAPI. */

@@ -2,6 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {ofBridge, state} from './concerns.js';
 import {DeviceAccess} from './devices.js';
+import {dropsOf} from './drops.js';
 import {FirstHop} from './firsthop.js';
 import {bytes, count, distance, duration, some, words} from './format.js';
 import {waiting} from './history.js';
@@ -27,7 +28,7 @@ export function BridgePage({name, bridge, active, track, act}) {
     <${Head} bridge=${bridge} settings=${settings} act=${act} />
     ${bridge.config_state === 'enabled' && html`
       <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.bridge} />
-      <${Counters} bridge=${bridge} direct=${direct} />
+      <${Counters} bridge=${bridge} direct=${direct} active=${active} />
       ${direct && settings && active && html`<${DeviceAccess} filters=${settings.bridge.filter_topic} settings=${active.queues.listener} />`}
       ${settings && html`<${SendTest} key=${`${name}-test`} name=${name} filters=${settings.bridge.filter_topic} />`}
       ${!direct && html`<${FirstHop} key=${`${name}-first-hop`} name=${name} />`}
@@ -36,9 +37,9 @@ export function BridgePage({name, bridge, active, track, act}) {
                    dead=${bridge.dead_letters} act=${act} />
       <${Replay} key=${`${name}-replay`} name=${name} />
       <${Buffers} bridge=${bridge} />
-      <${Connectors} bridge=${bridge} />
+      <${Connectors} bridge=${bridge} settings=${settings} />
       <div class="pair">
-        <${Reasons} title="Drops by reason" reasons=${bridge.drop_by_reason} none="No drops." />
+        <${Reasons} title="Drops and dead letters by reason" reasons=${bridge.drop_by_reason} none="No drops." />
         <${Reasons} title="Retries by reason" reasons=${bridge.retried_by_reason} none="No retries." />
       </div>`}
     ${settings && html`<${Settings} settings=${settings} />`}`;
@@ -88,7 +89,7 @@ function Head({bridge, settings, act}) {
       ${concern ? html`<div class="reason"><${Trouble} concern=${concern} /></div>`
         : bridge.status_reason && html`<p class="reason">${bridge.status_reason}.</p>`}
       ${(bridge.warnings ?? []).filter(({message}) => !bridge.status_reason?.includes(message)).map(({message, advice}) => html`
-        <p key=${message} class="reason partial">${message}. ${advice && `${advice}.`}</p>`)}
+        <p key=${message} class="reason partial">${message}. ${advice && html`<span class="muted">${advice}.</span>`}</p>`)}
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
         ${paused
@@ -120,11 +121,15 @@ function User({broker: {username}}) {
   return username && html`<span>as user <b>${username}</b></span>`;
 }
 
-function Counters({bridge, direct}) {
+function Counters({bridge, direct, active}) {
+  const {deadLettered, dropped, lost} = dropsOf(bridge, active);
+  const evicting = bridge.dropping_dead_letters;
   const figures = [
     ['Accepted', count(bridge.enqueue)],
     ['Published', count(bridge.publish)],
-    ['Dropped', count(bridge.drop), bridge.drop > 0, bridge.dead_letters > 0 && `${some(bridge.dead_letters, 'dead letter')} kept`],
+    ['Dropped', count(dropped), lost > 0, dropped > lost && `${count(dropped - lost)} on purpose`],
+    ['Dead letters', count(bridge.dead_letters), evicting,
+      evicting ? 'the oldest were dropped' : deadLettered > 0 && `${count(deadLettered)} since start`, bridge.dead_letters > 0],
     ['Backlog', count(waiting(bridge)), false,
       bridge.drained_at ? `drained in ${distance(bridge.drained_at)}` : bridge.full_at && `full in ${distance(bridge.full_at)}`],
     ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none'],
@@ -133,8 +138,8 @@ function Counters({bridge, direct}) {
   ];
   return html`
     <dl class="card figures">
-      ${figures.map(([label, value, bad, note]) => html`
-        <div class=${bad ? 'bad' : ''}><dt>${label}</dt><dd>${value}${note && html`<small>${note}</small>`}</dd></div>`)}
+      ${figures.map(([label, value, bad, note, warn]) => html`
+        <div class=${bad ? 'bad' : warn ? 'warn' : ''}><dt>${label}</dt><dd>${value}${note && html`<small>${note}</small>`}</dd></div>`)}
     </dl>`;
 }
 
@@ -159,11 +164,27 @@ function Buffers({bridge}) {
     </section>`;
 }
 
-function Connectors({bridge}) {
+/** How the connectors share connections; null if each has its own. */
+function sharingOf({connectors, warnings = []}, {bridge, remote}) {
+  if (connectors.length === 1) {
+    return null;
+  }
+  if (remote.clientid || warnings.some(({kind}) => kind === 'single_connection')) {
+    return 'They share one connection.';
+  }
+  if (remote.connections > 0) {
+    return `They share up to ${some(remote.connections, 'connection')} with the other bridges of this remote.`;
+  }
+  return bridge.connect_on_demand ? 'They share one connection. Each opens another only while it has a backlog.' : null;
+}
+
+function Connectors({bridge, settings}) {
+  const sharing = settings && sharingOf(bridge, settings);
   const connected = bridge.connectors.filter(connector => connector.status === 'connected').length;
   return html`
     <section>
-      <h2>Connections <span class="muted">${connected} of ${bridge.connectors.length} connected</span></h2>
+      <h2>Connectors <span class="muted">${connected} of ${bridge.connectors.length} ready</span></h2>
+      ${sharing && html`<p class="muted sharing">${sharing}</p>`}
       ${bridge.rtt_ms > 0 && html`
         <p class="muted">Round trip ${count(bridge.rtt_ms)} ms, window ${count(bridge.window)}, ${bytes(bridge.bytes_sent)} sent, bottleneck: ${words(bridge.bottleneck)}</p>`}
       ${bridge.batches && html`
@@ -171,7 +192,7 @@ function Connectors({bridge}) {
       <ul class="grid">
         ${bridge.connectors.map(connector => html`
           <li key=${connector.index} class=${`cell ${connector.status}`}>
-            <header><b>${connector.index}</b><span class="state">${connector.status}</span></header>
+            <header><b>${connector.index}</b><span class="state">${connector.status === 'connected' ? 'ready' : connector.status}</span></header>
             <p><strong>${count(connector.inflight)}</strong> in flight</p>
             ${connector.server && html`<p class="muted server">${connector.server}</p>`}
             <p class="muted">${connector.reconnects > 0 && some(connector.reconnects, 'reconnect')}</p>

@@ -1,4 +1,5 @@
 // What needs a person, of bridges and message queues alike. Everything here is pure.
+import {DEAD_LETTER_REASONS} from './drops.js';
 import {distance, moment, percent, rate, some} from './format.js';
 import {waiting} from './history.js';
 
@@ -10,9 +11,6 @@ const DAY = 86_400_000;
 
 /** So much of a limit is nearly all. */
 const NEARLY = 90;
-
-/** What is given up for these reasons can be sent again. */
-const KEPT = ['hung_up', 'retries_exhausted', 'invalid_topic', 'packet_too_large', 'clock_step'];
 
 export const addressOf = {
   bridge: name => `#/bridges/${encodeURIComponent(name)}`,
@@ -38,7 +36,7 @@ export function ofBridge(bridge) {
   const {name, since, full_at: full, drained_at: through, losing, dead_letters: dead} = bridge;
   return {
     names: [name], place: addressOf.bridge, tone, since, full, through, dead, waiting: waiting(bridge),
-    lost: losing && !bridge.loss_ended && !KEPT.includes(losing.reason) ? losing.per_minute : 0,
+    lost: losing && !bridge.loss_ended && !DEAD_LETTER_REASONS.includes(losing.reason) ? losing.per_minute : 0,
     what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
     todo: bridge.advice,
     nextAttempt: bridge.next_attempt_at,
@@ -64,7 +62,7 @@ export function ofQueue(queue) {
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
       todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before ${queue.when_full === 'wait' ? 'publishers wait' : 'the oldest messages are dropped'}`}
-    : queue.inaccessible ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: true,
+    : queue.inaccessible ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;

@@ -1,4 +1,5 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
+import {Changes} from './changes.js';
 import {parse} from './configuration.js';
 import {keyOf, placeOf} from './draft.js';
 import {some} from './format.js';
@@ -68,7 +69,9 @@ export function Editor({place: [section, name], config, current, bridges, done})
     <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0}
                 action=${plan?.disabled.length > 0 ? 'Save and purge' : 'Save'}
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
-      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source} />`}
+      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source}>
+        <${Changes} schema=${config.schema} saved=${base.tree} draft=${tree} renamed=${plan.renamed} />
+      <//>`}
     <//>`;
 }
 
@@ -136,7 +139,7 @@ function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
 }
 
 /** What the service would do, for those who decide. */
-function Plan({change, bridges, source}) {
+function Plan({change, bridges, source, children}) {
   const purged = change.disabled.map(name => {
     const bridge = bridges.find(one => one.name === name);
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
@@ -148,7 +151,8 @@ function Plan({change, bridges, source}) {
   const steps = [
     ['Add', without(change.added, Object.keys(change.renamed)), 'new'],
     ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), reconnects],
-    ['Rebuild', change.rebuilt, reconnects],
+    ['Reconnect the destination of', change.destination_reconnects, 'messages are still received and stored meanwhile'],
+    ['Rebuild', without(change.rebuilt, change.destination_reconnects), reconnects],
     ['Reconnect the source of', change.source_reconnects ?? [], 'QoS 0 messages published meanwhile are lost, unless the broker queues them'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
@@ -168,5 +172,6 @@ function Plan({change, bridges, source}) {
       ${steps.length === 0 && html`<li>No bridge is affected.</li>`}
       ${without(change.notices, losses).map(notice => html`<li key=${notice}>${notice}</li>`)}
     </ul>
+    ${children}
     <p>${source} will be updated. YAML files lose their comments. The last ten versions are kept.</p>`;
 }

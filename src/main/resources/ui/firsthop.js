@@ -14,19 +14,22 @@ const OUTCOMES = {verified: 'The broker kept every message.', acknowledged_not_v
 /** @param {{name: string, open?: boolean}} props */
 export function FirstHop({name, open}) {
   const [topic, setTopic] = useState('mqtt-dq/verify');
-  const [result, run] = useTrial(() => api.verifyFirstHop(name, topic.trim()));
+  const [skipsQos0, setSkipsQos0] = useState(false);
+  const [result, run] = useTrial(() => api.verifyFirstHop(name, topic.trim(), !skipsQos0));
   const submit = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     run();
   };
   const edit = (/** @type {{target: HTMLInputElement}} */ event) => setTopic(event.target.value);
+  const toggle = (/** @type {{target: HTMLInputElement}} */ event) => setSkipsQos0(event.target.checked);
   return html`
     <details class="card settings trial change" open=${open}>
       <summary><h2>Test the source broker</h2> <span class="muted">it must keep new messages while mqtt-dq restarts</span></summary>
       <form class="filters" onSubmit=${submit}>
         <input type="text" aria-label="Topic prefix for the broker test" required value=${topic} onInput=${edit} />
+        <label class="option"><input type="checkbox" checked=${skipsQos0} onChange=${toggle} /> Test without QoS 0</label>
         <button disabled=${result?.running}>Test broker</button>
-        <span class="hint">This publishes 2,600 messages below the topic. Choose one without other subscribers.</span>
+        <span class="hint">This publishes ${skipsQos0 ? '2,500' : '2,600'} messages below the topic. Choose one without other subscribers.</span>
       </form>
       <div role="status">${result && html`<${Outcome} result=${result} />`}</div>
     </details>`;

@@ -215,8 +215,8 @@ function SiteRow({site, now, retire}) {
           <${Cell} label="Last contact" value=${contact && `${duration(Math.max(1_000, now - Date.parse(contact)))} ago`} />
           <${Cell} label="Backlog" value=${waiting !== null && count(waiting)} tone="waiting" />
           <${Cell} label="Oldest" value=${Boolean(oldest) && duration(oldest)} />
-          <${Cell} label="Dropped" value=${Boolean(drop) && count(drop)} tone="dropped" />
-          <${Cell} label="Dead letters" value=${Boolean(dead) && count(dead)} tone="dropped" />
+          <${Cell} label="Dropped" value=${Boolean(drop) && count(drop)} />
+          <${Cell} label="Dead letters" value=${Boolean(dead) && count(dead)} tone="dead" />
           <${Cell} label="Free disk" value=${free !== null && bytes(free)} tone=${site.low_disk ? 'scarce' : ''} />
           <${Cell} label="Certificate" value=${validFor !== null && (validFor <= 0 ? 'expired' : site.certificate_expiry?.slice(0, 10))}
                    tone=${validFor !== null && validFor < CERTIFICATE_WARNING ? 'scarce' : ''} />

@@ -131,7 +131,7 @@ function Row({kind, item, columns, href, who, idle}) {
         <span class="who">${who}</span>
         ${figures.map(({key, label, of, show, cell, tone}) => cell
           ? html`<span key=${key} class=${key}>${!idle && cell(item)}</span>`
-          : html`<${Cell} key=${key} label=${label} value=${!idle && show(of(item))} tone=${`${key} ${tone ?? ''}`} />`)}
+          : html`<${Cell} key=${key} label=${label} value=${!idle && show(of(item))} tone=${`${key} ${tone?.(item) ?? ''}`} />`)}
       </a>
     </li>`;
 }

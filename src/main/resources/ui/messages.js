@@ -70,19 +70,18 @@ export function Messages({place, queued, dead, cancellable, act}) {
       ${found && html`
         ${found.messages.length === 0 && html`<p class="muted">No messages${found.cursor ? ' in the part that was searched; load more to continue' : ''}.</p>`}
         ${found.messages.length > 0 && html`
+          <div class="filters">
+            ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Resend all …</button>`}
+            <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
+            <button onClick=${() => download(place, state, found.filter)}>${found.messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
+          </div>
           <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
         <ul>
           ${found.messages.map(message => html`
             <${Message} key=${message.id} message=${message} dead=${state === 'dead'}
                         ask=${resend => setAsked({resend, id: message.id, number: 1})} />`)}
         </ul>
-        <div class="filters">
-          ${found.cursor && html`<button onClick=${() => load(found.filter, found)}>Load more</button>`}
-          ${found.messages.length > 0 && html`
-            ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Resend all …</button>`}
-            <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
-            <button onClick=${() => download(place, state, found.filter)}>${found.messages[0].redacted ? 'Download without payloads' : 'Download'}</button>`}
-        </div>`}
+        ${found.cursor && html`<div class="filters"><button onClick=${() => load(found.filter, found)}>Load more</button></div>`}`}
       <${Confirm} open=${asked !== null} danger=${asked && !asked.resend} onClose=${() => setAsked(null)} onConfirm=${change}
                   title=${asked && `${asked.resend ? 'Resend' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}?`}
                   action=${asked?.resend ? 'Resend' : 'Delete permanently'}>

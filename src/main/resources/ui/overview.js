@@ -2,6 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {STATES, addressOf, ofBridge, state} from './concerns.js';
 import {LOCAL} from './draft.js';
+import {dropsOf} from './drops.js';
 import {FirstRun} from './first.js';
 import {bytes, count, distance, duration, percent, rate, some} from './format.js';
 import {top, waiting} from './history.js';
@@ -22,12 +23,12 @@ export function Overview({data, active, history, concerns, view, setView, act}) 
   const named = bridges.filter(bridge => [bridge.name, endOf(bridge) ?? ''].some(name => name.toLowerCase().includes(text)));
   const routes = useWay(view.search, named.length > 0, bridges);
   const found = bridges.filter(bridge => named.includes(bridge) || routes?.some(route => route.bridge === bridge.name));
-  const columns = columnsOf(found, history);
+  const columns = columnsOf(found, history, active);
   return html`
     <h1 class="hidden" tabindex="-1">Bridges</h1>
     <${Troubles} concerns=${concerns} warnings=${data.config.warnings} />
     ${bridges.length === 0 ? html`<${FirstRun} />` : html`
-      <${Summary} bridges=${bridges} total=${history.total} />
+      <${Summary} bridges=${bridges} total=${history.total} active=${active} />
       <${Filters} bridges=${bridges} columns=${columns} view=${view} setView=${setView} />
       <${Way} topic=${view.search.trim()} routes=${routes} />
       ${found.length === 0 ? html`<p class="nothing card">No matching bridges.</p>` : html`
@@ -37,7 +38,7 @@ export function Overview({data, active, history, concerns, view, setView, act}) 
     ${orphans.length > 0 && html`<${Orphans} orphans=${orphans} act=${act} />`}`;
 }
 
-function columnsOf(bridges, history) {
+function columnsOf(bridges, history, active) {
   return [
     {key: 'name', label: 'Bridge', of: bridge => bridge.name, text: true},
     ...flow(bridges, history, waiting, bridge => bridge.oldest_age_ms),
@@ -47,7 +48,8 @@ function columnsOf(bridges, history) {
         <${Fill} part=${fullest.disk_bytes} all=${fullest.limit_bytes} label="Disk usage of the fullest partition" />
         ${bytes(bridge.disk_bytes)}`;
     }},
-    {key: 'drop', label: 'Dropped', of: bridge => bridge.drop, show: drop => drop > 0 && count(drop), tone: 'dropped', sum: true},
+    {key: 'drop', label: 'Dropped', of: bridge => dropsOf(bridge, active).dropped, show: drop => drop > 0 && count(drop), sum: true,
+      tone: bridge => dropsOf(bridge, active).lost > 0 ? 'dropped' : ''},
   ];
 }
 
@@ -62,6 +64,7 @@ function row(bridge, active) {
   const reason = [
     bridge.status_reason ?? (state(bridge) === 'filling' && ofBridge(bridge).what),
     bridge.dead_letters > 0 && some(bridge.dead_letters, 'dead letter'),
+    bridge.warnings?.some(({kind}) => kind === 'first_hop_failed') && 'the test of the source broker failed',
     bridge.drained_at && `drained in ${distance(bridge.drained_at)}`,
   ].filter(part => part).join(' · ');
   return {
@@ -84,7 +87,8 @@ function fullestOf(buffers) {
     ? one : most, nothing);
 }
 
-function Summary({bridges, total}) {
+function Summary({bridges, total, active}) {
+  const drops = field => bridges.reduce((all, bridge) => all + dropsOf(bridge, active)[field], 0);
   const sum = field => bridges.reduce((all, bridge) => all + bridge[field], 0);
   const oldest = Math.max(0, ...bridges.map(bridge => bridge.oldest_age_ms));
   const free = Math.min(...bridges.map(bridge => bridge.free_bytes).filter(number => number > 0));
@@ -108,8 +112,9 @@ function Summary({bridges, total}) {
         <${Sparkline} values=${queued} top=${top([queued], MUCH)} tone="queued" width=${160} />
       <//>
       <${Tile} label="On disk" value=${bytes(sum('disk_bytes'))} unit=${Number.isFinite(free) ? `${bytes(free)} free` : ''} />
-      <${Tile} label="Dropped" value=${count(sum('drop'))} bad=${sum('drop') > 0}
-               unit=${sum('dead_letters') > 0 ? `(${some(sum('dead_letters'), 'dead letter')})` : 'since start'} />
+      <${Tile} label="Dropped" value=${count(drops('dropped'))} bad=${drops('lost') > 0} unit="since start">
+        ${sum('dead_letters') > 0 && html`<div class="dead">${some(sum('dead_letters'), 'dead letter')}</div>`}
+      <//>
     </section>`;
 }
 

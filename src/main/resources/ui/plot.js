@@ -105,7 +105,7 @@ export function Plots({name, track, load}) {
       <${Plot} key=${`${span}-rates-${losing}`} title="Throughput" time=${shown.time} format=${messagesPerSecond}
                series=${[{label: 'In', color: '--in', values: shown.in},
                          {label: 'Out', color: '--out', values: shown.out},
-                         ...losing ? [{label: 'Dropped', color: '--error', values: shown.lost}] : []]} />
+                         ...losing ? [{label: 'Dropped or dead-lettered', color: '--error', values: shown.lost}] : []]} />
       <${Plot} key=${`${span}-queue`} title="Backlog" time=${shown.time} format=${messages} least=${5}
                series=${[{label: 'Backlog', color: '--queued', values: shown.queued}]} />
     </div>`;

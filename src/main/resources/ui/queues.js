@@ -168,7 +168,8 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Rejected', count(stats.rejected)],
     ['Replaced', count(stats.replaced)],
     ['Expired', count(stats.expired)],
-    ['Dropped', count(stats.dropped), stats.dropped > 0, stats.dead_letters > 0 && `${some(stats.dead_letters, 'dead letter')} kept`],
+    ['Dropped', count(stats.dropped), stats.findings?.some(({kind}) => kind.startsWith('dropping')), stats.dropped > 0 && 'or dead-lettered'],
+    ['Dead letters', count(stats.dead_letters ?? 0)],
   ];
   return html`
     <dl class="card figures">

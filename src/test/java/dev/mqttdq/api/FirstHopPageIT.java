@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FirstHopPageIT {
 
     @Test
-    void namesTheSettingThatTheBrokerLacks(@TempDir Path directory) throws Exception {
+    void namesTheSettingThatTheBrokerLacksUntilATestPasses(@TempDir Path directory) throws Exception {
         Browser.assumeThere();
         try (Mosquitto broker = Mosquitto.started();
                 ServiceProcess service = ServiceProcess.builder("first-hop-page", directory.resolve("data"))

@@ -19,6 +19,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.message.ArrivalField;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import dev.mqttdq.queues.MessageQueues;
@@ -35,11 +36,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
+import org.springframework.util.MultiValueMap;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PatchMapping;
@@ -75,6 +78,7 @@ class ConfigurationController {
             Collection<String> disabled,
             Collection<String> rebuilt,
             Collection<String> sourceReconnects,
+            Collection<String> destinationReconnects,
             Collection<String> reconfigured,
             boolean queues,
             List<String> removedSettings,
@@ -185,6 +189,7 @@ class ConfigurationController {
                 diff.bridges(Kind.DISABLED),
                 diff.bridges(Kind.REBUILD, Kind.OUTBOUND_ONLY),
                 sourceReconnects(active, change),
+                diff.bridges(Kind.OUTBOUND_ONLY),
                 diff.bridges(Kind.SENDING_ONLY),
                 diff.queues(),
                 change.removed(),
@@ -305,15 +310,32 @@ class ConfigurationController {
     ResponseEntity<TopicPreview> preview(
             @RequestParam String topic,
             @RequestParam("remote_topic") String remoteTopic,
-            @RequestParam(name = "strip_prefix", defaultValue = "") String stripPrefix) {
+            @RequestParam(name = "strip_prefix", defaultValue = "") String stripPrefix,
+            @RequestParam MultiValueMap<String, String> parameters) {
         try {
             Route.requireTopicName(topic);
             String stripped = stripPrefix.isEmpty() ? topic : new TopicPrefix(stripPrefix).strip(topic);
             TopicTemplate template = new TopicTemplate(remoteTopic);
-            return PluginApi.json(new TopicPreview(template.apply(stripped), Route.problemOf(template, stripped)));
+            // Bound to a list, a single filter would be split at its commas.
+            String problem = selectionProblem(
+                            topic,
+                            parameters.getOrDefault("filter_topic", List.of()),
+                            parameters.getOrDefault("exclude_topic", List.of()))
+                    .orElse(Route.problemOf(template, stripped));
+            return PluginApi.json(new TopicPreview(template.apply(stripped), problem));
         } catch (IllegalArgumentException e) {
             throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
         }
+    }
+
+    /** Why a bridge with these filters would not receive the topic. An invalid filter matches nothing. */
+    private static Optional<String> selectionProblem(String topic, List<String> filters, List<String> exclusions) {
+        Predicate<String> matches =
+                filter -> TopicFilter.problemOf(filter).isEmpty() && new TopicFilter(filter).delivers(topic);
+        if (!filters.isEmpty() && filters.stream().noneMatch(matches)) {
+            return Optional.of("filter_topic does not match this topic");
+        }
+        return exclusions.stream().filter(matches).findFirst().map(filter -> "exclude_topic has " + filter);
     }
 
     /** Applies settings that need not be saved yet to a sample payload, as if it arrived now. */
