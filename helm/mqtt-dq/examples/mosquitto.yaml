@@ -11,10 +11,12 @@ data:
     listener 1883
     password_file /tmp/passwords
     max_queued_messages 1000000
-    queue_qos0_messages true
+    persistent_client_expiration 30d
+    autosave_interval 5
     persistence true
     persistence_location /mosquitto/data/
-    autosave_interval 5
+    # No limit bounds queued QoS 0 messages. Remove this line if your devices use only QoS 1 and 2.
+    queue_qos0_messages true
 ---
 apiVersion: v1
 kind: Service

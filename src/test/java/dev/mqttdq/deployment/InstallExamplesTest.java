@@ -102,27 +102,24 @@ class InstallExamplesTest {
 
     @Test
     void composeConfiguresItsBrokerAsTheManualSays() throws IOException {
-        String recommended = ManualPage.read(Path.of("docs/install/local-broker.md"))
-                .blocks("conf")
-                .get(0);
-
-        assertThat(Files.readString(Path.of("packaging/compose/mosquitto.conf")))
-                .endsWith(recommended.replace(" 127.0.0.1", "").replace("/var/lib/mosquitto/", "/mosquitto/data/"));
+        assertThat(Files.readString(Path.of("packaging/compose/mosquitto.conf")).replaceAll("#.*\n", ""))
+                .isEqualTo("listener 1883\nallow_anonymous true\n" + recommendedBrokerSettings());
     }
 
     @Test
     void theExampleMosquittoHasTheManualsSettingsAndALogin() throws IOException {
-        String recommended = ManualPage.read(Path.of("docs/install/local-broker.md"))
-                .blocks("conf")
-                .get(0);
-
         Object resources = Manifest.parse(Files.readString(Path.of("helm/mqtt-dq/examples/mosquitto.yaml")));
 
-        assertThat(at(resources, "ConfigMap/mosquitto", "data", "mosquitto.conf"))
-                .isEqualTo(recommended
-                        .replace(" 127.0.0.1", "")
-                        .replace("allow_anonymous true", "password_file /tmp/passwords")
-                        .replace("/var/lib/mosquitto/", "/mosquitto/data/"));
+        assertThat(String.valueOf(at(resources, "ConfigMap/mosquitto", "data", "mosquitto.conf"))
+                        .replaceAll("#.*\n", ""))
+                .isEqualTo("listener 1883\npassword_file /tmp/passwords\n" + recommendedBrokerSettings());
+    }
+
+    private static String recommendedBrokerSettings() {
+        ManualPage page = ManualPage.read(Path.of("docs/install/local-broker.md"));
+        return page.section("mosquitto").blocks("conf").get(0)
+                + "persistence true\npersistence_location /mosquitto/data/\n"
+                + page.section("QoS 0").blocks("conf").get(0);
     }
 
     @Test

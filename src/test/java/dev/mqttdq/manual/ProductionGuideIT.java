@@ -10,7 +10,11 @@ import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.StatusApi;
 import dev.mqttdq.testkit.UserShell;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +37,17 @@ class ProductionGuideIT {
     }
 
     @Test
+    void theBrokersExpiryDoesNotShortenTheSession() {
+        Matcher days = Pattern.compile("persistent_client_expiration (\\d+)d").matcher(BROKER.text());
+        assertThat(days.find()).isTrue();
+
+        assertThat(ConfigFactory.parseString(PRODUCTION.blocks("hocon").get(0)).getLong("local.session_expiry_s"))
+                .isBetween(
+                        Duration.ofDays(3).toSeconds(),
+                        Duration.ofDays(Long.parseLong(days.group(1))).toSeconds());
+    }
+
+    @Test
     @Tag("slow")
     @RequiresPrograms({"bash", "mosquitto", "mosquitto_pub", "mosquitto_sub"})
     void theChecklistAndTheRestartTestPassWithTheDocumentedAcls() throws Exception {
@@ -47,10 +62,11 @@ class ProductionGuideIT {
         try (Mosquitto local = Mosquitto.builder()
                         .user("mqtt-dq", PASSWORD)
                         .acl(acl(BROKER))
-                        .lines(BROKER.blocks("conf")
-                                .get(0)
-                                .lines()
-                                .filter(line -> line.contains("queue"))
+                        .lines(Stream.of("mosquitto", "QoS 0")
+                                .flatMap(section -> BROKER.section(section)
+                                        .blocks("conf")
+                                        .get(0)
+                                        .lines())
                                 .toArray(String[]::new))
                         .build();
                 Mosquitto cloud = Mosquitto.builder()

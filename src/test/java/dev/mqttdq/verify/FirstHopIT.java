@@ -20,9 +20,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +67,8 @@ class FirstHopIT {
                                 "kept 0 of 100 QoS 0",
                                 "queue_qos0_messages",
                                 "kept 1000 of 2500 QoS 1",
-                                "max_queued_messages");
+                                "max_queued_messages")
+                        .doesNotContain("--no-qos0");
                 assertThat(local.log().lines().filter(line -> line.contains(" as mqtt-dq-verify-")))
                         .last()
                         .asString()
@@ -82,13 +86,7 @@ class FirstHopIT {
     @Test
     void theManualsFileKeepsMessagesAcrossARestartOfTheServiceAndAKillOfTheBroker() throws Exception {
         int port = Ports.free();
-        String manual = ManualPage.read(Path.of("docs/install/local-broker.md"))
-                .blocks("conf")
-                .get(0);
-        Path file = Files.writeString(
-                directory.resolve("mosquitto.conf"),
-                manual.replace("1883", Integer.toString(port)).replace("/var/lib/mosquitto", directory.toString())
-                        + "\nuser " + System.getProperty("user.name") + "\n");
+        Path file = debianFile(port, settings("mosquitto") + settings("QoS 0"));
         ServiceProcess.Builder builder = builder(port, "");
         Process broker = startBroker(file, port);
         try {
@@ -131,6 +129,38 @@ class FirstHopIT {
     }
 
     @Test
+    void theManualsFileWithoutQos0PassesWithTheOptionThatTheFailureNames() throws Exception {
+        int port = Ports.free();
+        Process broker = startBroker(debianFile(port, settings("mosquitto")), port);
+        try (ServiceProcess service = start(builder(port, "").inside())) {
+            assertThat(verify(service, "mqtt-dq/verify", ExitCode.INVALID))
+                    .contains("kept 0 of 100 QoS 0", "Only QoS 0 is affected", "--no-qos0");
+            assertThat(warnings(service)).contains("first_hop_failed");
+
+            assertThat(verify(service, "mqtt-dq/verify --no-qos0", ExitCode.OK))
+                    .containsPattern("KEPT\\s+1 +2500 +2500");
+            assertThat(warnings(service)).doesNotContain("first_hop_failed");
+        } finally {
+            broker.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void aFailureStaysAWarningThroughARebuildUntilTheSourceChanges() {
+        try (Mosquitto local = Mosquitto.started();
+                ServiceProcess service = start(builder(local.port(), "").inside())) {
+            verify(service, "mqtt-dq/verify --count 10", ExitCode.INVALID);
+
+            edit(service, "{\"bridges\": {\"to-cloud\": {\"buffer_pool_size\": 8}}}");
+            service.status().awaitOk("to-cloud");
+            assertThat(warnings(service)).contains("first_hop_failed");
+
+            edit(service, "{\"local\": {\"server\": \"localhost:%d\"}}".formatted(local.port()));
+            await().untilAsserted(() -> assertThat(warnings(service)).doesNotContain("first_hop_failed"));
+        }
+    }
+
+    @Test
     void saysThatItHasNotTestedAQueueOfTheBroker() {
         try (Mosquitto local =
                 Mosquitto.builder().lines("queue_qos0_messages true").build()) {
@@ -141,6 +171,39 @@ class FirstHopIT {
                         .contains("Not verified", "was not tested", "mq.auto_create.lastvalue = false");
             }
         }
+    }
+
+    private static String settings(String section) {
+        return ManualPage.read(Path.of("docs/install/local-broker.md"))
+                .section(section)
+                .blocks("conf")
+                .get(0);
+    }
+
+    /** A main file like Debian's, on a free port, with these settings in its {@code conf.d}. */
+    private Path debianFile(int port, String settings) throws IOException {
+        Path included = Files.createDirectory(directory.resolve("conf.d"));
+        Files.writeString(included.resolve("mqtt-dq.conf"), settings);
+        return Files.writeString(directory.resolve("mosquitto.conf"), """
+                user %s
+                listener %d 127.0.0.1
+                allow_anonymous true
+                persistence true
+                persistence_location %s/
+                include_dir %s
+                """.formatted(
+                        System.getProperty("user.name"), port, directory, included));
+    }
+
+    private static List<String> warnings(ServiceProcess service) {
+        return service.bridge("to-cloud").path("warnings").findValuesAsString("kind");
+    }
+
+    private static void edit(ServiceProcess service, String patch) {
+        HttpResponse<String> response = service.exchange(service.authorized(service.restRequest("/config"))
+                .header("Content-Type", "application/json")
+                .method("PATCH", BodyPublishers.ofString(patch)));
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     }
 
     private Process startBroker(Path file, int port) throws IOException {
