@@ -3,6 +3,8 @@ package dev.mqttdq.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.Subscriber;
@@ -15,13 +17,16 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The remote broker of the manual's values, and a device that publishes numbered QoS 0 and QoS 1 messages. */
+/** The remote broker of the manual's values with the production ACL, and a device that publishes numbered QoS 0 and QoS 1 messages. */
 final class GuideTraffic implements AutoCloseable {
 
     /** An address of its own, whose removal is an outage for the pods alone. */
     private static final String ADDRESS = "10.77.255.1";
 
     static final String REMOTE = ADDRESS + ":1883";
+    static final String TLS_REMOTE = ADDRESS + ":8883";
+
+    final CertificateAuthority authority = CertificateAuthority.create(Shell.WORK, "cloud-ca");
 
     private final Mosquitto remote;
     private final Subscriber subscriber;
@@ -32,11 +37,16 @@ final class GuideTraffic implements AutoCloseable {
     GuideTraffic() {
         setReachable(true);
         writePasswords(Traffic.PASSWORD);
+        KeyPairFiles identity = authority.issue(ADDRESS);
         remote = Mosquitto.builder()
+                .acl(Guide.PRODUCTION.blocks("acl").get(0), "user observer", "topic read #")
                 .lines(
                         "allow_anonymous false",
                         "password_file " + Shell.WORK.resolve("remote.passwd"),
-                        "listener 1883 " + ADDRESS)
+                        "listener 1883 " + ADDRESS,
+                        "listener 8883 " + ADDRESS,
+                        "certfile " + identity.certificate(),
+                        "keyfile " + identity.key())
                 .build();
         remote.start();
         subscriber = Subscriber.withLogin("observer", "observer", remote, "site-1/devices/qos/+");
@@ -89,6 +99,11 @@ final class GuideTraffic implements AutoCloseable {
                 .isEmpty());
         System.out.printf(
                 "%d messages, %d duplicates%n", received(), subscriber.log().duplicates());
+    }
+
+    /** A command that subscribes at the remote broker, for the caller to complete. */
+    String subscribeCommand() {
+        return "mosquitto_sub -p %d -u observer -P observer -W 180 ".formatted(remote.port());
     }
 
     int received() {

@@ -218,7 +218,7 @@ class KubernetesIT {
             Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));
             assertThat(guide.site.log("test")).contains("{\"qos\":0,\"sent\":100,\"kept\":100}");
             guide.beginTraffic();
-            Shell.run(guide.site.documented("Test a restart"));
+            guide.testARestart();
             guide.traffic.assertNothingLost();
 
             guide.editAndRotateWithoutLoss();
@@ -234,6 +234,31 @@ class KubernetesIT {
                     .isEqualTo(received);
             guide.traffic.setReachable(true);
             guide.traffic.assertNothingLost();
+        }
+    }
+
+    @Test
+    void theProductionPageFitsTheGuidesRelease(Kubelet kubelet) {
+        try (Guide guide = new Guide(kubelet, "production")) {
+            Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));
+            guide.beginTraffic();
+
+            guide.applyProduction();
+
+            guide.site.awaitSetting("/remotes/cloud/ssl/cacertfile", "/etc/mqtt-dq/ca.crt");
+            guide.site.awaitHealthy(1);
+            guide.traffic.assertNothingLost();
+            assertThat(Shell.run(guide.traffic.subscribeCommand() + "-t mqtt-dq/site-1 -C 1"))
+                    .contains("\"state\":\"online\"");
+            Guide.PRODUCTION.blocks("sh").get(0).lines().forEach(guide::assertSucceedsInThePod);
+            guide.assertSucceedsInThePod("mqtt-dq status");
+            String volume = guide.site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}");
+            assertThat(guide.site
+                            .get(0, "/bridges")
+                            .at("/bridges/0/limit_bytes")
+                            .asLong())
+                    .isPositive()
+                    .isLessThan(Long.parseLong(volume.replace("Gi", "")) << 30);
         }
     }
 

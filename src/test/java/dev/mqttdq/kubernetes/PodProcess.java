@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A pod's first container as an unprivileged process with its own network namespace and root directory. */
 final class PodProcess {
@@ -149,6 +150,14 @@ final class PodProcess {
         ready = false;
         starts++;
         process = exec(container.optional("command").orElseGet(kubelet.images::entryPoint), container.path("args"));
+    }
+
+    /** Like {@code kubectl exec}. The output goes to the pod's log. */
+    int run(List<String> command) {
+        return exec(JsonMapper.shared().<JsonNode>valueToTree(command))
+                .onExit()
+                .join()
+                .exitValue();
     }
 
     private Process exec(JsonNode... command) {
