@@ -117,6 +117,16 @@ async function showsWhatSavingDoes() {
   await page.getByLabel('Sample topic at the source').fill('plant/line2');
   await page.locator('.preview').getByText('no level 3').waitFor();
   await template.fill(saved);
+  await unfold('Arrival time');
+  await field('bridges.plant-south.arrival_field').fill('time');
+  await page.locator('.preview').getByText(/Arrives as {"time":"20[^"]+Z","temperature":21.5}/).waitFor();
+  await page.getByLabel('Sample payload at the source').fill('<b>ON</b>');
+  await page.locator('.preview').getByText('set arrival_wrap').waitFor();
+  await field('bridges.plant-south.arrival_wrap').fill('values');
+  await page.locator('.preview').getByText('"values":"<b>ON</b>"}').waitFor();
+  await look('payload-preview');
+  await field('bridges.plant-south.arrival_wrap').fill('');
+  await field('bridges.plant-south.arrival_field').fill('');
   const filter = field('bridges.plant-south.filter_topic');
   const savedFilter = await filter.inputValue();
   await filter.fill('other/#');

@@ -85,6 +85,8 @@ export const deleteMessages = (place, which) => call('DELETE', `${place}?${new U
 export const route = (topic, broker) => call('GET', `route?${new URLSearchParams({topic, broker})}`);
 export const remoteTopic = (topic, remote_topic, strip_prefix, filters) =>
   call('GET', `route/preview?${new URLSearchParams([...Object.entries({topic, remote_topic, strip_prefix}), ...filters])}`);
+export const remotePayload = (payload, arrival_field, arrival_format, arrival_wrap) =>
+  call('GET', `route/preview/payload?${new URLSearchParams({payload, arrival_field, arrival_format, arrival_wrap})}`);
 export const verifyFirstHop = (bridge, topic, qos0) =>
   call('POST', `bridges/${at(bridge)}/verify?first_hop=true&qos0=${qos0}&timeout_s=45&topic=${at(topic)}`);
 export const diagnosticsUrl = `${BASE}diagnostics`;

@@ -3,6 +3,7 @@ import {LISTENER, LOCAL, SECTIONS, blank, fieldsOf, placeOf, problemsOf, renamed
 import {ItemForm} from './form.js';
 import {ListenerForm} from './listenerform.js';
 import {Confirm, NameDialog} from './parts.js';
+import {PayloadPreview} from './payloadpreview.js';
 import {TopicPreview} from './topicpreview.js';
 import {Trial} from './trial.js';
 
@@ -40,6 +41,7 @@ export function Forms({section, name, config: {schema, base, tree, problems, rea
                        remotes=${Object.keys(tree.remotes)} problems=${problemsOf(problems, section, name)}
                        readOnly=${readOnly !== null} onChange=${changed => edit(withItem(tree, section, name, changed))}>
             ${section === 'bridges' && html`<${TopicPreview} key=${name} bridge=${item} />`}
+            ${section === 'bridges' && html`<${PayloadPreview} key=${`${name} payload`} bridge=${item} />`}
           <//>
           ${section === 'remotes' && html`<${Trial} name=${name} base=${base} tree=${tree} />`}`
           : html`<p class="nothing card">${name ? `There is no ${SECTIONS[section]} ${name}.` : 'Choose a broker or a bridge.'}</p>`}

@@ -1,8 +1,7 @@
-// Shows what the unsaved settings of a bridge make of a sample topic. The service computes it, as it does for messages.
-import {html, useEffect, useState} from './vendor/preact-htm.js';
+// Shows what the unsaved settings of a bridge make of a sample topic.
+import {html, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-
-const TYPING_PAUSE_MILLIS = 300;
+import {Preview, usePreview} from './preview.js';
 
 /**
  * @typedef {{filter_topic?: string | string[], exclude_topic?: string | string[], unbatch?: boolean, strip_prefix?: string,
@@ -37,35 +36,15 @@ function sampleOf(filters) {
 /** @param {{bridge: Bridge}} props */
 export function TopicPreview({bridge}) {
   const [typed, setTyped] = useState(/** @type {?string} */ (null));
-  const [result, setResult] = useState(/** @type {?{remote_topic?: string, problem?: ?string}} */ (null));
   const topic = typed ?? sampleOf(bridge.filter_topic);
   const {strip_prefix: prefix = '', remote_topic: template = ''} = bridge;
   const filters = filtersOf(bridge);
-  useEffect(() => {
-    let current = true;
-    const ask = async () => {
-      try {
-        const answer = topic && template ? await api.remoteTopic(topic, template, prefix, filters) : null;
-        current && setResult(answer);
-      } catch (error) {
-        current && setResult({problem: error instanceof Error ? error.message : String(error)});
-      }
-    };
-    const timer = setTimeout(ask, TYPING_PAUSE_MILLIS);
-    return () => {
-      current = false;
-      clearTimeout(timer);
-    };
-  }, [topic, template, prefix, JSON.stringify(filters)]);
-  const edit = (/** @type {InputEvent} */ event) => setTyped(/** @type {HTMLInputElement} */ (event.target).value);
+  /** @type {?{remote_topic?: string, problem?: ?string}} */
+  const result = usePreview(
+    () => topic && template ? api.remoteTopic(topic, template, prefix, filters) : null, [topic, template, prefix, JSON.stringify(filters)]);
   return html`
-    <section class="card settings preview">
-      <h2>Topic preview</h2>
-      <div class="filters">
-        <input type="text" aria-label="Sample topic at the source" placeholder="Sample topic" autocapitalize="off" spellcheck=${false}
-               value=${topic} onInput=${edit} />
-      </div>
-      <p aria-live="polite">${result?.problem ? html`<span class="problem">Not delivered: ${result.problem}</span>`
-        : result && html`Arrives as <code>${result.remote_topic}</code>`}</p>
-    </section>`;
+    <${Preview} subject="Topic" sample=${topic} onInput=${setTyped}>
+      ${result?.problem ? html`<span class="problem">Not delivered: ${result.problem}</span>`
+        : result && html`Arrives as <code>${result.remote_topic}</code>`}
+    <//>`;
 }
