@@ -75,7 +75,8 @@ class ManualTest {
                         .flatMap(page -> page.links().stream()
                                 .filter(link -> link.startsWith("docs/internals/"))
                                 .map(link -> page + " -> " + link)))
-                .isEmpty();
+                .as("only the README's link, which says that it needs the repository")
+                .containsExactly("README.md -> docs/internals/spring.md");
     }
 
     @Test

@@ -64,6 +64,9 @@ class TutorialsIT {
             shell.run("mosquitto_pub -p " + local.port() + " -q 1 -t devices/7 -m 21.5");
 
             assertThat(shell.run(subscribe + "-C 1")).isEqualTo("site-1/devices/7 21.5\n");
+            ManualPage stack = ManualPage.read(Path.of("README.md")).section("Stack");
+            assertThat(shell.run(stack.blocks("sh").get(0).replace("8081", "" + managementPort)))
+                    .isEqualToIgnoringWhitespace(stack.blocks("text").get(0));
         }
     }
 
