@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.MqttDqApplication;
 import dev.mqttdq.config.reload.MqttDqProperties;
-import dev.mqttdq.config.reload.RefreshEvent;
+import dev.mqttdq.config.reload.ReloadEvent;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.Ports;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Each source ends in a {@link RefreshEvent}, and the properties bean follows. */
+/** Each source ends in a {@link ReloadEvent}, and the properties bean follows. */
 class RefreshIT {
 
     private static final String CONFIG = """
@@ -50,7 +50,7 @@ class RefreshIT {
         replace("extra.properties", "mqtt-dq.bridges.up.keepalive_s=10");
         try (ConfigurableApplicationContext context = start()) {
             context.addApplicationListener(event -> {
-                if (event instanceof RefreshEvent refresh) {
+                if (event instanceof ReloadEvent refresh) {
                     outcomes.add(refresh.result().outcome());
                 }
             });

@@ -36,7 +36,7 @@ import org.springframework.core.annotation.Order;
 
 /**
  * Watches one ConfigMap through the Kubernetes API, on the thread {@code configmap-watch}. A change has Spring Cloud
- * Kubernetes reread its property sources, updates the snapshot, and ends in one {@link RefreshEvent}. A watch event
+ * Kubernetes reread its property sources, updates the snapshot, and ends in one {@link ReloadEvent}. A watch event
  * only triggers a consistent read, because a resumed watch replays old versions. Polling covers a broken watch.
  *
  * <p>Spring Cloud's own watcher is disabled: it aborts the start if the API refuses it, and needs the right to read

@@ -40,7 +40,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 
 /**
- * Fills {@link MqttDqProperties} at the start and on each {@link RefreshEvent}. A reload reads the newest version,
+ * Fills {@link MqttDqProperties} at the start and on each {@link ReloadEvent}. A reload reads the newest version,
  * validates it, reserves its resources, saves it as the last good one, and then notifies each {@link
  * ConfigurationListener}. An invalid candidate changes nothing: the last good configuration stays active, and the
  * problems are reported until a valid one arrives.
@@ -69,7 +69,7 @@ public final class ConfigurationService
     private final MqttDqProperties properties;
     private final AtomicBoolean reloadScheduled = new AtomicBoolean();
     /** Delivers refresh events directly to this service, until an application context replaces it. */
-    private volatile ApplicationEventPublisher events = event -> onApplicationEvent((RefreshEvent) event);
+    private volatile ApplicationEventPublisher events = event -> onApplicationEvent((ReloadEvent) event);
 
     private volatile boolean holdClusterMode;
     private volatile boolean saving;
@@ -250,7 +250,7 @@ public final class ConfigurationService
      */
     @Override
     public void onApplicationEvent(EnvironmentChangeEvent event) {
-        if (event instanceof RefreshEvent refresh) {
+        if (event instanceof ReloadEvent refresh) {
             refresh.complete(loadAndApply());
         } else {
             requestReload();
@@ -358,7 +358,7 @@ public final class ConfigurationService
 
     /** Reloads the configuration. Call it on this service's thread. */
     public Reload reloadNow() {
-        RefreshEvent event = new RefreshEvent(this);
+        ReloadEvent event = new ReloadEvent(this);
         events.publishEvent(event);
         return event.result();
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
- * The active configuration. {@link ConfigurationService} fills it at the start and on each {@link RefreshEvent}, with
+ * The active configuration. {@link ConfigurationService} fills it at the start and on each {@link ReloadEvent}, with
  * what {@link ConfigurationLoader} has read. Spring's binder is not used, because it would treat the bridges {@code
  * a-b} and {@code a_b} as one.
  *

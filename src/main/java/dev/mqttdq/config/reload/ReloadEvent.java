@@ -11,7 +11,7 @@ import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
  * {@code /actuator/refresh} caused it. Spring Cloud applies the log levels on the same event. Published and handled on
  * the thread of {@link ConfigurationService}.
  */
-public final class RefreshEvent extends EnvironmentChangeEvent {
+public final class ReloadEvent extends EnvironmentChangeEvent {
 
     private static final long serialVersionUID = 1L;
 
@@ -20,7 +20,7 @@ public final class RefreshEvent extends EnvironmentChangeEvent {
     /**
      * The source is not the application context, so Spring Cloud does not reset and rebind its own properties beans.
      */
-    RefreshEvent(ConfigurationService source) {
+    ReloadEvent(ConfigurationService source) {
         super(source, Set.of());
     }
 
