@@ -228,6 +228,12 @@ final class ConfigurationDocuments {
             return word(setting);
         }
         Map<String, Setting> ofBridge = sections().get("bridges").fields();
+        // These are the settings that BrokerSettings.forSubscribing() omits.
+        String forPublishing =
+                "connections|fallback_servers|primary_retry_s|max_bytes_per_second|topic_aliases|.*max_retained_rate";
+        if (setting.key().matches(forPublishing)) {
+            return word(ofBridge.get("remote"));
+        }
         return word(ofBridge.get("remote")) + "; " + word(ofBridge.get("source")) + " if source";
     }
 

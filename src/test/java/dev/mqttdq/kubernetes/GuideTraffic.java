@@ -17,7 +17,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The remote broker of the manual's values with the production ACL, and a device that publishes numbered QoS 0 and QoS 1 messages. */
+/**
+ * The remote broker of the manual's values with the production ACL, and a device that publishes numbered QoS 0 and
+ * QoS 1 messages.
+ */
 final class GuideTraffic implements AutoCloseable {
 
     /** An address of its own, whose removal is an outage for the pods alone. */

@@ -128,8 +128,8 @@ final class WindowController {
     }
 
     long windowBytes() {
-        long steady = Math.min(
-                bytesIn(STEADY_GAIN * minRtt + HEADROOM), bytesIn(STEADY_GAIN * minRtt) + MAX_HEADROOM_BYTES);
+        long steady =
+                Math.min(bytesIn(STEADY_GAIN * minRtt + HEADROOM), bytesIn(STEADY_GAIN * minRtt) + MAX_HEADROOM_BYTES);
         return switch (phase) {
             case INITIAL -> INITIAL_BYTES;
             case GROWING -> Math.max(INITIAL_BYTES, Math.max(steady, bytesIn(GROWTH_GAIN * minRtt)));
