@@ -110,6 +110,9 @@ async function showsWhatSavingDoes() {
   await field('bridges.plant-south.filter_topic').waitFor();
   const template = field('bridges.plant-south.remote_topic');
   const saved = await template.inputValue();
+  const filter = field('bridges.plant-south.filter_topic');
+  const savedFilter = await filter.inputValue();
+  await filter.fill('plant/#');
   await template.fill('devices/${topic.3}/${topic.4..}');
   await page.getByLabel('Sample topic at the source').fill('plant/line2/press7/temp');
   await page.locator('.preview').getByText('Arrives as devices/press7/temp').waitFor();
@@ -127,8 +130,6 @@ async function showsWhatSavingDoes() {
   await look('payload-preview');
   await field('bridges.plant-south.arrival_wrap').fill('');
   await field('bridges.plant-south.arrival_field').fill('');
-  const filter = field('bridges.plant-south.filter_topic');
-  const savedFilter = await filter.inputValue();
   await filter.fill('other/#');
   await button('Review …').click();
   await dialog.getByText(/Reconnect the source of\s+plant-south/).waitFor();

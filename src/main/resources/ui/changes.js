@@ -51,7 +51,7 @@ function describe(schema, tree, path, value, wasMasked) {
     const fallback = exists && spec ? String(defaultOf(spec, name)) : '';
     return fallback === '' ? 'not set' : `${fallback} (default)`;
   }
-  const isPassword = path.endsWith('password') || path.startsWith(`${LISTENER}.users.`);
+  const isPassword = path.endsWith('password') || path.includes(`${LISTENER}.users.`);
   if (wasMasked || isPassword || spec?.writeOnly) {
     return MASK;
   }
