@@ -97,7 +97,7 @@ class QueuesApiTest {
                         "name: names must begin with",
                         "topic_filter: must not begin with $queue/ or $q/",
                         "limit: unknown key",
-                        "consumer_max_inflight: must be an integer from 1 to 65535, not '0'",
+                        "consumer_max_inflight: must be an integer from 1 to 65535 (it always has a limit, so write a value that is large enough), not '0'",
                         "data_retention_period: must be a duration",
                         "key_expression: must be a key expression; column 1:");
         assertThat(JSON.readTree(response.body()).path("problems")).hasSize(6);
@@ -229,7 +229,7 @@ class QueuesApiTest {
                 "{\"topic_filter\": \"other\"} | Topic filter is not allowed to be updated",
                 "{\"name\": \"b\"}             | name: must be 'a' as in the path",
                 "{\"max_delivery\": 1}         | max_delivery: unknown key, the nearest known one is 'max_deliveries'",
-                "{\"max_deliveries\": 0}       | max_deliveries: must be -1 or an integer of at least 1, not '0'",
+                "{\"max_deliveries\": 0}       | max_deliveries: must be -1 or an integer of at least 1 (write -1 for no limit), not '0'",
             })
     void rejectsInvalidChanges(String body, String problem) throws Exception {
         create("a");

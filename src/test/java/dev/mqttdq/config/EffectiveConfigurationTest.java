@@ -60,6 +60,18 @@ class EffectiveConfigurationTest {
         assertThat(same.notices()).isEqualTo(configuration.notices());
     }
 
+    /** They cannot be combined with {@code site}, which the next test sets. */
+    @Test
+    void showsTheArrivalSettings() {
+        Configuration configuration = ConfigurationSources.valid(
+                        "arrival_field = t, arrival_format = unix, arrival_wrap = v", "")
+                .configuration();
+        BridgeSettings bridge = configuration.bridges().values().iterator().next();
+
+        assertThat(EffectiveConfiguration.bridge(configuration, bridge))
+                .containsAllEntriesOf(Map.of("arrival_field", "t", "arrival_format", "unix", "arrival_wrap", "v"));
+    }
+
     @Test
     void showsEveryField() {
         Configuration configuration = ConfigurationSources.valid("""
@@ -88,6 +100,9 @@ class EffectiveConfigurationTest {
                         .filter(key -> !Set.of(
                                         "connect_on_demand",
                                         "unbatch",
+                                        "arrival_field",
+                                        "arrival_format",
+                                        "arrival_wrap",
                                         "batch.listen_only",
                                         "proto_fallback",
                                         "queue.when_full")
