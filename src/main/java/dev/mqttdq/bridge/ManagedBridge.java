@@ -101,7 +101,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     void replace(Configuration next) {
         BrokerSettings source = settings().source();
         configuration = next;
-        if (!settings().source().equals(source)) {
+        if (!settings().source().subscribesLike(source)) {
             counters.source().registry().clear(WarningKind.FIRST_HOP_FAILED);
         }
         if (!ownDirectory().equals(directory) && (isWanted() || isRetired())) {
@@ -205,7 +205,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     /** Any thread may call this. See {@link BridgeOperations#recordFirstHop}. */
     void recordFirstHop(BrokerSettings tested, @Nullable String failure) {
-        if (!settings().source().equals(tested)) {
+        if (!settings().source().subscribesLike(tested)) {
             return;
         }
         WarningRegistry warnings = counters.source().registry();
