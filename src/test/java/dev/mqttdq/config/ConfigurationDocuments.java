@@ -234,7 +234,7 @@ final class ConfigurationDocuments {
         if (setting.key().matches(forPublishing)) {
             return word(ofBridge.get("remote"));
         }
-        return word(ofBridge.get("remote")) + "; " + word(ofBridge.get("source")) + " if source";
+        return word(ofBridge.get("remote")) + "/" + word(ofBridge.get("source"));
     }
 
     private static String word(Setting setting) {
