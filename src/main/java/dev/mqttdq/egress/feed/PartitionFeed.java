@@ -49,6 +49,9 @@ public final class PartitionFeed {
     /** Limits the tracked topics. The status names only one, and each retry reports its topic again. */
     private static final int MAX_REJECTIONS = 32;
 
+    /** With larger reads, messages would wait until they outlive the young generation, and cause full collections. */
+    private static final int READ_BYTES = 256 << 10;
+
     /** @param problem null until a retry is rejected too, because a single rejection may be a brief overload */
     private record Rejection(
             long offset, long sinceNanos, @Nullable DeliveryProblem problem) {}
@@ -85,6 +88,9 @@ public final class PartitionFeed {
     private final Map<Long, Boolean> arrivalFields = new HashMap<>();
     /** The last message that has left the read-ahead since the rewind. */
     private long lastOffset = -1;
+
+    /** The average weight of the messages of the last read. */
+    private long recentWeight = 1;
 
     private boolean polling;
     private boolean recalling;
@@ -181,6 +187,11 @@ public final class PartitionFeed {
         return parked.hasReady() || (!readAhead.isEmpty() && !isHeadHeldBack());
     }
 
+    /** Reduces a number of messages to read if the recent ones were large. */
+    public int readSize(int wanted) {
+        return (int) Math.min(wanted, Math.max(2, READ_BYTES / recentWeight));
+    }
+
     /** Reads ahead if less than a batch is ready and memory allows. */
     public void replenish(int batch) {
         parked.fetchDue();
@@ -231,7 +242,11 @@ public final class PartitionFeed {
         requeued = false;
         attempts.read(messages);
         readAhead.addAll(messages);
-        messages.forEach(message -> memory.add(weight(message)));
+        long bytes = messages.stream().mapToLong(PartitionFeed::weight).sum();
+        memory.add(bytes);
+        if (!messages.isEmpty()) {
+            recentWeight = bytes / messages.size();
+        }
         wakeUp.run();
     }
 

@@ -22,6 +22,9 @@ final class WindowController {
     /** Covers scheduling delays and batched acknowledgements, which dominate on short links. */
     private static final long HEADROOM = Duration.ofMillis(100).toNanos();
 
+    /** Above 40 Mbit/s, more would only hold messages in memory until they outlive the young generation. */
+    private static final long MAX_HEADROOM_BYTES = 512 << 10;
+
     private static final long MIN_RATE_PERIOD = Duration.ofMillis(500).toNanos();
     private static final long MIN_PROBE_INTERVAL = Duration.ofSeconds(10).toNanos();
     private static final int ROUND_TRIPS_PER_PROBE = 20;
@@ -125,11 +128,12 @@ final class WindowController {
     }
 
     long windowBytes() {
-        double steady = STEADY_GAIN * minRtt + HEADROOM;
+        long steady =
+                Math.min(bytesIn(STEADY_GAIN * minRtt + HEADROOM), bytesIn(STEADY_GAIN * minRtt) + MAX_HEADROOM_BYTES);
         return switch (phase) {
             case INITIAL -> INITIAL_BYTES;
-            case GROWING -> Math.max(INITIAL_BYTES, bytesIn(Math.max(steady, GROWTH_GAIN * minRtt)));
-            case STEADY, REFILLING -> bytesIn(steady);
+            case GROWING -> Math.max(INITIAL_BYTES, Math.max(steady, bytesIn(GROWTH_GAIN * minRtt)));
+            case STEADY, REFILLING -> steady;
             case PROBING -> bytesIn(PROBE_GAIN * minRtt);
         };
     }

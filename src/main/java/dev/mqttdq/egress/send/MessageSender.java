@@ -237,7 +237,7 @@ public final class MessageSender extends Sender<Delivery> {
         if (flow.throttledFor(now) > 0) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         } else {
-            feeds.forEach(feed -> feed.replenish(window.readAhead(now())));
+            feeds.forEach(feed -> feed.replenish(feed.readSize(window.readAhead(now()))));
         }
     }
 

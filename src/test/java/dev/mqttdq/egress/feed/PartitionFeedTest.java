@@ -93,6 +93,23 @@ class PartitionFeedTest {
     }
 
     @Test
+    void readsAbout256KbOfLargeMessages() {
+        IntStream.range(0, 4).forEach(any -> queue.append("a", new byte[16_000]));
+        take(1);
+
+        assertThat(onLoop(() -> feed.readSize(1_000))).isEqualTo(16);
+        assertThat(onLoop(() -> feed.readSize(10))).isEqualTo(10);
+    }
+
+    @Test
+    void readsTwoMessagesHoweverLargeTheyAre() {
+        queue.append("a", new byte[1 << 20]);
+        take(1);
+
+        assertThat(onLoop(() -> feed.readSize(1_000))).isEqualTo(2);
+    }
+
+    @Test
     void parksOnlyTheTopicOfARejectedMessage() {
         append("a", "a", "b", "a", "b");
         take(1);
