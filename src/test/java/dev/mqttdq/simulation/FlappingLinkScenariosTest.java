@@ -98,6 +98,40 @@ class FlappingLinkScenariosTest {
         assertThat(site.bridge("up").counts().drop()).isZero();
     }
 
+    @Test
+    void aRetryThatIsNotWrittenYetMakesNoSuspectsOfTheMessagesBeforeIt() throws IOException {
+        site.restrictions.hangsUpOn = "data/poison"::equals;
+        site.start(UP + "bridges.up.pool_size = 1");
+        site.run(ofSeconds(5));
+        site.local.model.route(ModelBroker.Publication.of("data/poison", "x", 2, false), null);
+        site.runUntil(
+                ofMinutes(2), () -> site.bridge("up").connectors().toString().contains("fails after publishing"));
+        site.run(ofSeconds(2));
+        int published = publishUntilWindowIsHalfDrained();
+
+        site.uplink.cut();
+        site.run(ofSeconds(3));
+
+        // One at a time, each message would take two round trips.
+        assertThat(delivered()).hasSize(published).isSorted();
+    }
+
+    /** Twelve are in flight, until a retry holds back new messages. Returns how many were published. */
+    private int publishUntilWindowIsHalfDrained() {
+        int published = 0;
+        for (long peak = 0; peak < 12 || inflight() > 6; peak = Math.max(peak, inflight())) {
+            assertThat(published).isLessThan(1_000);
+            String value = Integer.toString(published++);
+            site.local.model.route(ModelBroker.Publication.of("data/live", value, 2, false), null);
+            site.run(ofMillis(100));
+        }
+        return published;
+    }
+
+    private long inflight() {
+        return site.bridge("up").connectors().get(0).inflight();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "1, 2, ''",

@@ -308,13 +308,9 @@ public final class PartitionFeed {
         return attempts.of(message.offset());
     }
 
-    /** Counts a close against each message in flight, and returns their highest count. */
-    public int countClose() {
-        int highest = 0;
-        for (long offset : inflight) {
-            highest = Math.max(highest, attempts.countClose(offset, loop.nanoTime()));
-        }
-        return highest;
+    /** Counts a close against a message in flight, and returns its count. */
+    public int countClose(StoredMessage message) {
+        return attempts.countClose(message.offset(), loop.nanoTime());
     }
 
     public void clearSuspects() {

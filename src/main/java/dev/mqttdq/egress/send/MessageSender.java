@@ -155,9 +155,16 @@ public final class MessageSender extends Sender<Delivery> {
         return null;
     }
 
+    /** A retry is only written when it is alone. Until then, its earlier closes say nothing about the others. */
     @Override
     public int countClose() {
-        return feeds.all().stream().mapToInt(PartitionFeed::countClose).max().orElse(0);
+        int highest = 0;
+        for (Delivery delivery : inflight) {
+            if (inflight.size() == 1 || !delivery.equals(retry)) {
+                highest = Math.max(highest, delivery.feed.countClose(delivery.message));
+            }
+        }
+        return highest;
     }
 
     @Override
