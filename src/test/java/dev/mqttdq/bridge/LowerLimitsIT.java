@@ -46,6 +46,10 @@ class LowerLimitsIT {
 
                 assertThat(losses(service, base + "bridges.up.queue { max_age = 1h, max_total_bytes = 5MB }"))
                         .isEmpty();
+                assertThat(losses(service, base + "bridges.up { strip_prefix = a/, remote_topic = \"${topic.2}\" }"))
+                        .singleElement()
+                        .asString()
+                        .contains("about 2000 of its 2000 queued messages (remote_topic, strip_prefix)");
                 assertThat(
                                 losses(
                                         service,

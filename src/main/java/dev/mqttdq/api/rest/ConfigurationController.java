@@ -24,13 +24,13 @@ import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ApiError;
+import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.OrphanQueue;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -104,17 +104,19 @@ class ConfigurationController {
 
     record PayloadPreview(String payload, boolean skipped) {}
 
-    private final InstantSource clock = InstantSource.system();
     private final ConfigurationStates configurations;
     private final ConfigurationWriter writer;
     private final BridgeOperations operations;
     private final MessageQueues queues;
+    private final MessageClock clock;
 
     ConfigurationController(
             ConfigurationStates configurations,
             ConfigurationWriter writer,
             BridgeOperations operations,
-            MessageQueues queues) {
+            MessageQueues queues,
+            MessageClock clock) {
+        this.clock = clock;
         this.operations = operations;
         this.queues = queues;
         this.configurations = configurations;
@@ -348,7 +350,8 @@ class ConfigurationController {
         try {
             ArrivalField arrival =
                     new ArrivalField(field, ArrivalField.Format.of(format), wrap.isEmpty() ? null : wrap);
-            byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), clock.millis());
+            long now = clock.toWallTime(clock.millis()).toEpochMilli();
+            byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), now);
             String shown = result == null ? payload : new String(result, StandardCharsets.UTF_8);
             return PluginApi.json(new PayloadPreview(shown, result == null));
         } catch (IllegalArgumentException e) {

@@ -146,12 +146,20 @@ final class LossForecast implements ConfigurationListener {
         boolean canFail = next.remoteTopic().selectsLevels() || next.remote().profile() != null;
         boolean sameProfile = present.remote().profile() == next.remote().profile()
                 && present.remote().profileLimits().equals(next.remote().profileLimits());
-        boolean sameTopics = present.remoteTopic().equals(next.remoteTopic())
-                && Objects.equals(present.stripPrefix(), next.stripPrefix());
+        List<String> edited = new ArrayList<>();
+        if (!present.remoteTopic().equals(next.remoteTopic())) {
+            edited.add("remote_topic");
+        }
+        if (!Objects.equals(present.stripPrefix(), next.stripPrefix())) {
+            edited.add("strip_prefix");
+        }
+        if (!sameProfile) {
+            edited.add("the remote's profile");
+        }
         Predicate<ApplicationMessage> losesTopic =
                 message -> RemoteTopics.fits(present, message.topic()) && !RemoteTopics.fits(next, message.topic());
         LowerLimits backlog = new LowerLimits();
-        backlog.addIf(canFail && !(sameProfile && sameTopics), "remote_topic", stored -> stored.matching(losesTopic));
+        backlog.addIf(canFail && !edited.isEmpty(), String.join(", ", edited), stored -> stored.matching(losesTopic));
         return backlog.describe(
                         "Bridge " + present.name(),
                         "leaves no valid topic for",
