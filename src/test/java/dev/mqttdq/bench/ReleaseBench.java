@@ -36,6 +36,8 @@ final class ReleaseBench {
 
     private enum Remote {
         PLAIN,
+        /** Serving a subscriber takes mosquitto more time than the bridge needs, which hides a difference. */
+        WITHOUT_SUBSCRIBER,
         TLS,
         /** The listener of a second service, which acknowledges after an emulated flush. Needs gcc. */
         LISTENER
@@ -43,7 +45,7 @@ final class ReleaseBench {
 
     private enum Load {
         SMALL("256 bytes", 256, 100_000, 1, "v5", Remote.PLAIN),
-        SMALL_V4("256 bytes, MQTT 3.1.1", 256, 100_000, 1, "v4", Remote.PLAIN),
+        SMALL_V4("256 bytes, MQTT 3.1.1, no subscriber", 256, 100_000, 1, "v4", Remote.WITHOUT_SUBSCRIBER),
         LARGE("16 KB over TLS", 16_384, 10_000, 1, "v5", Remote.TLS),
         LARGE_TOPICS("16 KB over TLS, eight topics", 16_384, 10_000, 8, "v5", Remote.TLS),
         SMALL_LATE("256 bytes to a listener with a slow fsync", 256, 50_000, 1, "v5", Remote.LISTENER),
@@ -162,7 +164,7 @@ final class ReleaseBench {
         Subject(Launch launch) throws IOException, InterruptedException {
             remote.start();
             int port = switch (load.remote) {
-                case PLAIN -> remote.port();
+                case PLAIN, WITHOUT_SUBSCRIBER -> remote.port();
                 case TLS -> remote.tlsPort();
                 case LISTENER -> startListener(launch);
             };
@@ -212,9 +214,9 @@ final class ReleaseBench {
             return new Turn(live, storing, draining, Math.max(resident, RestBench.residentMegabytes(service)));
         }
 
-        /** A subscriber at the remote takes the time. The listener has none, so the bridge's counter is polled. */
+        /** A subscriber at the remote takes the time. Without one, the bridge's counter is polled. */
         private double deliveryRate(Trigger trigger) throws IOException, InterruptedException {
-            if (load.remote == Remote.LISTENER) {
+            if (load.remote == Remote.LISTENER || load.remote == Remote.WITHOUT_SUBSCRIBER) {
                 long start = System.nanoTime();
                 trigger.run();
                 return rateUntil(start, stats -> stats.publish() >= published);
