@@ -19,7 +19,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Random queue settings with random firmware, through power failures and a full disk.
+ * Random queue settings with random firmware, through power failures and a full disk. A device may sleep without
+ * DISCONNECT, ignore packets, restart on a command, use narrow filters, or disconnect without reading its command. Each
+ * command must leave with an outcome or a counted skip, and {@code acknowledged} must be true.
  * {@code -Dsimulation.seeds} and {@code -Dsimulation.first-seed} select the seeds.
  */
 @Tag("slow")

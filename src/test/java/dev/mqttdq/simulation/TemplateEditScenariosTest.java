@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Edits that leave a backlog without valid topics, with the production bridges in virtual time. */
+/**
+ * Edits that leave a backlog without valid topics, amid outages and crashes. Each message must arrive or remain a dead
+ * letter. {@code -Dtemplates.seeds} sets the number of seeds.
+ */
 class TemplateEditScenariosTest {
 
     private static final String RIGHT = """

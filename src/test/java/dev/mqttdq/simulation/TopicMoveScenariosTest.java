@@ -26,7 +26,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Splits and merges bridges while devices publish. */
+/**
+ * Splits and merges bridges while devices publish, with crashes, outages and refused filters. No message may be lost,
+ * and none may reach a remote from which it is excluded. Each seed chooses how the broker queues
+ * ({@link ModelBroker.Queueing}). {@code -Dmoves.seeds} sets their number.
+ */
 class TopicMoveScenariosTest {
 
     private static final String EXCLUDE_WEST = "exclude_topic = \"a/west/#\"";

@@ -19,7 +19,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Random queue settings with random workers, which are replaced one by one while they work. Some seeds add a job that
- * is rejected, or crashes its worker. {@code -Dsimulation.seeds} and {@code -Dsimulation.first-seed} select the seeds.
+ * is rejected, or crashes its worker. Each job must succeed once, only the bad one may become a dead letter, no old
+ * value may follow an acknowledged newer one, and each group must keep its order. {@code -Dsimulation.seeds} and
+ * {@code -Dsimulation.first-seed} select the seeds.
  */
 class WorkerSeedsTest extends WorkQueueScenario {
 
