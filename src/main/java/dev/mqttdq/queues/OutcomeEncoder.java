@@ -1,5 +1,6 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
@@ -10,7 +11,6 @@ import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
-import dev.mqttdq.store.catalog.MessageClock;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -103,7 +103,6 @@ final class OutcomeEncoder {
     }
 
     private String wallTime(long stamp) {
-        Instant time = clock instanceof MessageClock stamps ? stamps.toWallTime(stamp) : Instant.ofEpochMilli(stamp);
-        return time.toString();
+        return Instant.ofEpochMilli(AgeClock.toWallMillis(clock, stamp)).toString();
     }
 }

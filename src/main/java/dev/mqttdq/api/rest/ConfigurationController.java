@@ -18,6 +18,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicPrefix;
@@ -350,7 +351,7 @@ class ConfigurationController {
         try {
             ArrivalField arrival =
                     new ArrivalField(field, ArrivalField.Format.of(format), wrap.isEmpty() ? null : wrap);
-            long now = clock.toWallTime(clock.millis()).toEpochMilli();
+            long now = AgeClock.toWallMillis(clock, clock.millis());
             byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), now);
             String shown = result == null ? payload : new String(result, StandardCharsets.UTF_8);
             return PluginApi.json(new PayloadPreview(shown, result == null));
