@@ -142,7 +142,8 @@ class KafkaFormatIT {
                 "5de791fe",
                 "5d338352",
                 "c13f3419",
-                "6fdeb241"
+                "6fdeb241",
+                "8abb615a"
             })
     @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {

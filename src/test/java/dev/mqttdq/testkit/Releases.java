@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class Releases {
 
-    /** The commits of versions 0.1.0 to 0.12.0. */
+    /** The commits of versions 0.1.0 to 0.13.0. */
     public static final List<String> ALL = List.of(
             "9966f4f",
             "a2d9aea",
@@ -24,7 +24,8 @@ public final class Releases {
             "5de791fe",
             "5d338352",
             "c13f3419",
-            "6fdeb241");
+            "6fdeb241",
+            "8abb615a");
 
     public static final String LATEST = ALL.get(ALL.size() - 1);
 

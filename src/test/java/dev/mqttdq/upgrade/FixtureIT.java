@@ -63,6 +63,10 @@ class FixtureIT {
         return archives(ReleaseRecorder.SHARED_JOURNAL);
     }
 
+    static List<String> listenerSessions() throws IOException {
+        return archives(ReleaseRecorder.LISTENER_SESSIONS);
+    }
+
     private static List<String> archives(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -216,6 +220,16 @@ class FixtureIT {
     @Tag("slow")
     void theSharedJournalSurvivesAResizeDuringTheUpgrade(String fixture, @TempDir Path directory) throws IOException {
         verifySharedJournal(fixture, directory, 2);
+    }
+
+    @ParameterizedTest
+    @MethodSource("listenerSessions")
+    @Tag("slow")
+    void clientsOfTheListenerKeepTheirSubscriptions(String fixture, @TempDir Path directory) throws IOException {
+        Path data = restore(ReleaseRecorder.LISTENER_SESSIONS.resolve(fixture), directory);
+        try (ListenerSessions state = new ListenerSessions("listener-" + fixture, data)) {
+            state.startAndVerify();
+        }
     }
 
     private static void verifySharedJournal(String fixture, Path directory, int partitions) throws IOException {

@@ -42,6 +42,7 @@ class ReleaseRecorder {
     static final Path GAP_AND_LIMIT = DIRECTORY.resolve("gap-and-limit");
     static final Path UNNAMED_CONTAINER = DIRECTORY.resolve("unnamed-container");
     static final Path SHARED_JOURNAL = DIRECTORY.resolve("shared-journal");
+    static final Path LISTENER_SESSIONS = DIRECTORY.resolve("listener-sessions");
 
     private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
     private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
@@ -155,6 +156,19 @@ class ReleaseRecorder {
             state.fillAndKill(old);
         }
         zip(data, Files.createDirectories(SHARED_JOURNAL).resolve(release + ".zip"));
+    }
+
+    @Test
+    void listenerSessions(@TempDir Path directory) throws IOException {
+        assumeFalse(
+                released && Releases.ALL.indexOf(release) < Releases.ALL.indexOf("8abb615a"),
+                "earlier releases store no sessions");
+        Path data = directory.resolve("data");
+        try (ListenerSessions state = new ListenerSessions("record-listener", data);
+                ServiceProcess old = start(state.service)) {
+            state.fillAndKill(old);
+        }
+        zip(data, Files.createDirectories(LISTENER_SESSIONS).resolve(release + ".zip"));
     }
 
     private ServiceProcess start(ServiceProcess.Builder service) {
