@@ -4,6 +4,7 @@ import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
 import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.message.TopicFilter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,6 +29,9 @@ final class ConnectionConverter {
 
     /** mosquitto raises a lower value, including 0. */
     private static final int MIN_KEEPALIVE_SECONDS = 5;
+
+    /** mosquitto's sessions never expire. The default of one day would not outlast a weekend. */
+    private static final Duration SESSION_EXPIRY = Duration.ofDays(14);
 
     private static final int MAX_INFLIGHT = 65_535;
 
@@ -192,6 +196,7 @@ final class ConnectionConverter {
                     avoids that, but is not available with the remote's clientid or connections, or with MQTT 3.1.""");
         } else {
             bridge.put("remote_session", "persistent");
+            convertSessionExpiry();
             bridge.comment("""
                     remote_session = persistent avoids QoS 2 duplicates. Allow $mqtt-dq/session/+ in the remote's ACL.
                     WARNING: remove it if the remote is EMQX 6.2 or later, which discards resent QoS 2 messages.""");
@@ -332,8 +337,26 @@ final class ConnectionConverter {
         if (!remote.has("proto_ver", "v4")) {
             use("bridge_receive_maximum").ifPresent(option -> remote.put("receive_maximum", option.number(0)));
         }
-        use("bridge_session_expiry_interval").ifPresent(option -> remote.put("session_expiry_s", option.number(0)));
-        use("cleansession").filter(Directive::isTrue).ifPresent(option -> remote.put("session_expiry_s", 0));
+        convertSessionExpiry();
+    }
+
+    private void convertSessionExpiry() {
+        Optional<Directive> interval = use("bridge_session_expiry_interval");
+        if (use("cleansession").filter(Directive::isTrue).isPresent()) {
+            remote.put("session_expiry_s", 0);
+        } else if (interval.isPresent()) {
+            remote.put("session_expiry_s", interval.get().number(0));
+        } else {
+            keepSession(remote);
+        }
+    }
+
+    /** Gives a broker's section the expiry for a session that mosquitto would keep. */
+    static void keepSession(HoconSection broker) {
+        broker.put("session_expiry_s", SESSION_EXPIRY.toSeconds());
+        broker.comment(
+                "mosquitto's bridge keeps its session without a time limit. Here it expires, with its messages, after "
+                        + SESSION_EXPIRY.toDays() + " days offline; see session_expiry_s.");
     }
 
     /**

@@ -95,13 +95,24 @@ public final class MosquittoImport {
         if (!anonymous && !hasUser) {
             local.comment("WARNING: this listener requires authentication. Set local.username and local.password.");
         }
-        if (config.connections().stream()
-                .flatMap(one -> one.all("topic"))
-                .flatMap(TopicRule::parse)
-                .anyMatch(TopicRule::outgoing)) {
+        List<Section> outgoing = config.connections().stream()
+                .filter(one -> one.all("topic").flatMap(TopicRule::parse).anyMatch(TopicRule::outgoing))
+                .toList();
+        if (!outgoing.isEmpty()) {
             local.put("retain_handling", 1);
         }
+        if (outgoing.stream().anyMatch(MosquittoImport::keepsLocalSession)) {
+            ConnectionConverter.keepSession(local);
+        }
         return local;
+    }
+
+    private static boolean keepsLocalSession(Section connection) {
+        return connection
+                .last("local_cleansession")
+                .or(() -> connection.last("cleansession"))
+                .filter(Directive::isTrue)
+                .isEmpty();
     }
 
     private static void connectTo(Section listener, HoconSection local) {

@@ -102,6 +102,31 @@ class MosquittoImportTest {
         assertThat(imported.notifying().at().contains("hq")).isEqualTo(publishedAtRemote);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            topic a/# out 1                                           | 14 | 1
+            topic a/# in 1                                            | 1  | 14
+            topic a/# both 1                                          | 14 | 14
+            topic a/# out 2                                           | 14 | 14
+            topic a/# in 1;remote_clientid depot                      | 1  | 14
+            topic a/# both 1;cleansession true                        | 1  | 0
+            topic a/# both 1;local_cleansession true                  | 1  | 14
+            topic a/# both 1;cleansession true;local_cleansession false | 14 | 0
+            topic a/# in 1;bridge_session_expiry_interval 172800      | 1  | 2
+            topic a/# out 2;bridge_session_expiry_interval 172800     | 14 | 2
+            """)
+    void aSessionThatMosquittoKeepsLastsTwoWeeks(String options, int localDays, int remoteDays) throws IOException {
+        assertThat(load(BRIDGE + options).local().sessionExpiry()).hasDays(localDays);
+        assertThat(remote(options).sessionExpiry()).hasDays(remoteDays);
+    }
+
+    @Test
+    void saysThatSessionsExpire() throws IOException {
+        assertThat(convert(BRIDGE + "topic a/# both 1").lines())
+                .filteredOn(line -> line.startsWith("#") && line.contains("14 days"))
+                .hasSize(2);
+    }
+
     private BrokerSettings remote(String options) throws IOException {
         return Objects.requireNonNull(load(BRIDGE + options).remotes().get("hq"));
     }
