@@ -32,6 +32,8 @@ final class ForeignKeys {
     private static final String AGE = "ttl|expiry|retention|maxage|messagettl|(data)?retentionperiod";
     private static final String SIZE = "(queue)?(size|maxsize|maxbytes|disklimit)|buffersize";
     private static final String COUNT = "(limits)?max(length|len|count|messages|messagecount|queuedmessages)";
+    private static final String TIMESTAMP =
+            "(add|include|inject|insert|append|with|use|json)?(time(stamps?)?|ts|arrival(time)?|received?(at|time))";
     private static final String TLS = "(ssl|tls|bridge)?";
     private static final String SWITCH = "(en|dis)abled?|active";
     private static final String NO_SUCH_SETTING = "remove it, because this section has no such setting";
@@ -111,6 +113,9 @@ final class ForeignKeys {
             bridge("maxdeliveries|(max)?attempts", "max_publish_retries"),
             bridge("deadletterqueue|dlq", "remove it, because a bridge keeps its own dead letters"),
             bridge("compress(ion)?", "remove it; 'batch.topic' turns on compressed batches"),
+            bridge(TIMESTAMP + "(field|key|name|fieldname|attribute|column|path|enabled?)?", "arrival_field"),
+            bridge(TIMESTAMP + "(format|units?|precision)", "arrival_format"),
+            bridge(TIMESTAMP + "((user)?property|header)", "arrival_property"),
             bridge("batchsize", "batch.max_bytes"),
             bridge(AGE, "queue.max_age"),
             bridge("(queue)?dir(ectory)?|queuepath", "queue.base_dir"),

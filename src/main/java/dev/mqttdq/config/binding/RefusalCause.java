@@ -71,10 +71,10 @@ final class RefusalCause {
                 && URL.matcher(value.toString()).matches()) {
             return Spellings.SERVER_FORMS;
         }
-        return message
-                + of(setting, value, fromVariable)
-                        .map(cause -> " (" + cause + ")")
-                        .orElse("");
+        String cause = of(setting, value, fromVariable)
+                .map(phrase -> " (" + phrase + ")")
+                .orElse("");
+        return NameAdvice.refusal(setting, value).orElse(message + cause);
     }
 
     private static Optional<String> of(Setting setting, Object value, boolean fromVariable) {
@@ -94,6 +94,10 @@ final class RefusalCause {
         }
         if (isLimit(setting) && NO_LIMIT.matcher(value.toString()).matches()) {
             return Optional.of(withoutLimit(setting));
+        }
+        Optional<String> range = UnitWarnings.ofRefused(setting, value.toString());
+        if (range.isPresent()) {
+            return range;
         }
         Optional<String> placeholder = StrayPlaceholders.in(setting, value, fromVariable);
         if (placeholder.isPresent() || !(value instanceof String text) || text.length() > LONGEST) {

@@ -199,6 +199,7 @@ public final class SettingsReader {
             findings.warn(key + " " + ProcessText.problem());
         }
         StrayPlaceholders.in(setting, written, fromVariable).ifPresent(phrase -> findings.warn(key + " " + phrase));
+        NameAdvice.warning(setting, written).ifPresent(phrase -> findings.warn(key + " " + phrase));
         UnitWarnings.of(setting, written, parsed)
                 .map(phrase -> fromVariable ? "has an implausible or ambiguous unit in its variable" : phrase)
                 .ifPresent(phrase -> findings.warn(key + " " + phrase));

@@ -2,6 +2,7 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.value.TimeSyntax;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -10,13 +11,20 @@ import org.springframework.format.annotation.DurationFormat.Style;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
 /**
- * Warns of a duration or size whose unit is missing or ambiguous. What is plausible follows from the setting's type and
- * default.
+ * Warns of a duration or size whose unit is missing or ambiguous, and explains a refused unit or magnitude. What is
+ * plausible follows from the setting's type and default.
  */
 final class UnitWarnings {
 
     private static final Pattern BARE = Pattern.compile("\\d{1,12}");
     private static final Pattern BITS = Pattern.compile("[\\d.]+ *[KMGT]b");
+
+    /** MQTT's session expiry interval for a session that never expires. */
+    private static final Pattern NEVER = Pattern.compile("(?i)(4294967295|0xffffffff) ?s?");
+
+    /** A number with a word, or an ISO 8601 duration. */
+    private static final Pattern WITH_UNIT = Pattern.compile("[Pp]?[Tt]?\\d[\\d.]{0,20} ?\\p{L}[\\p{L}\\d ]{0,40}");
+
     private static final long MINUTE_MILLIS = 60_000;
     private static final long DAY_SECONDS = 86_400;
 
@@ -36,6 +44,12 @@ final class UnitWarnings {
                         "is read as %d minutes, not months; write min, or d for days",
                         duration.toMinutes()));
             }
+            if (NEVER.matcher(text).matches()) {
+                return Optional.of(String.format(
+                        Locale.ROOT,
+                        "is read as %d days, not as \"never\"; write a duration such as 365d",
+                        duration.toDays()));
+            }
             return number == 0 ? Optional.empty() : ofBareDuration(setting, number, duration);
         }
         if (type(setting).kind() != SettingType.Kind.SIZE || setting.key().endsWith("_count")) {
@@ -49,6 +63,51 @@ final class UnitWarnings {
                     Locale.ROOT, "has no unit and is read as %d bytes; add a unit such as B, MB or GB", number));
         }
         return Optional.empty();
+    }
+
+    /** Why a number or a duration was refused, if the reason is its unit or the maximum. */
+    static Optional<String> ofRefused(Setting setting, String written) {
+        String text = written.strip();
+        boolean isDuration = setting.component().getType() == Duration.class;
+        Optional<String> maximum = maximum(setting);
+        if (isDuration && NEVER.matcher(text).matches()) {
+            return Optional.of(
+                    "MQTT's value for \"never\" is not supported; " + maximum.orElse("write a duration such as 365d"));
+        }
+        Optional<Duration> duration = isDuration ? TimeSyntax.duration(text) : Optional.empty();
+        if (isDuration && duration.isEmpty() && WITH_UNIT.matcher(text).matches()) {
+            return Optional.of("the units are d, h, m, s and ms, as in 14d");
+        }
+        Long max = type(setting).max();
+        if (maximum.isEmpty() || max == null) {
+            return Optional.empty();
+        }
+        if (duration.isEmpty()) {
+            boolean isTooLarge = text.matches("\\d{1,40}") && Double.parseDouble(text) > max;
+            return isTooLarge ? maximum : Optional.empty();
+        }
+        if (duration.get().compareTo(unit(setting).getDuration().multipliedBy(max)) > 0) {
+            return maximum;
+        }
+        boolean hasFraction = !duration.get().truncatedTo(unit(setting)).equals(duration.get());
+        return hasFraction ? Optional.of("it must be whole " + unitName(setting)) : Optional.empty();
+    }
+
+    /** Only for integers: the requirement of a duration already states its maximum. */
+    private static Optional<String> maximum(Setting setting) {
+        if (type(setting).kind() != SettingType.Kind.INTEGER) {
+            return Optional.empty();
+        }
+        String unit = setting.component().getType() == Duration.class ? " " + unitName(setting) : "";
+        return Optional.of("the maximum is " + type(setting).max() + unit);
+    }
+
+    private static ChronoUnit unit(Setting setting) {
+        return setting.key().endsWith("_s") ? ChronoUnit.SECONDS : ChronoUnit.MILLIS;
+    }
+
+    private static String unitName(Setting setting) {
+        return unit(setting) == ChronoUnit.SECONDS ? "seconds" : "milliseconds";
     }
 
     private static Optional<String> ofBareDuration(Setting setting, long number, Duration parsed) {
