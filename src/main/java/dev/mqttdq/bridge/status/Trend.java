@@ -4,14 +4,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forecasts when a bridge's queue will be full or drained, from the snapshots of the last minutes. A change of the
- * bridge's condition discards the earlier samples. Thread-safe.
+ * Forecasts when a bridge's queue will be full or drained, from the message rate of the last minutes and the
+ * measured {@link PartitionGrowth}. A change of the bridge's condition discards the earlier rate. Thread-safe.
  */
 public final class Trend {
 
@@ -31,11 +35,24 @@ public final class Trend {
     /** Younger messages are in transit, and no backlog. */
     private static final Duration MIN_BACKLOG_AGE = Duration.ofSeconds(10);
 
+    /** The samples are divided into this many periods, to tell steady writing from a single write. */
+    private static final int PERIODS = 5;
+
+    /** A single write can straddle two periods, so a trend needs one more. */
+    private static final int PERIODS_OF_TREND = 3;
+
     private final Deque<Sample> samples = new ArrayDeque<>();
+    private final Map<Integer, PartitionGrowth> partitions = new HashMap<>();
     private @Nullable Finding finding;
     private Instant since = Instant.EPOCH;
 
-    private record Sample(Instant at, long backlog, double filled, long freeBytes) {}
+    /** @param room the free bytes of the volume plus the bridge's own files, so that only other writers change it */
+    private record Sample(Instant at, long backlog, long room) {
+
+        double secondsSince(Sample earlier) {
+            return Duration.between(earlier.at, at).toMillis() / 1000.0;
+        }
+    }
 
     /**
      * Records a sample, and returns the snapshot with the start of its status and the forecasts.
@@ -53,36 +70,96 @@ public final class Trend {
                 log.warn("{}: {}", bridge.name(), bridge.statusReason());
             }
         }
-        double filled = bridge.buffers().stream()
-                .filter(buffer -> buffer.limitBytes() > 0)
-                .mapToDouble(buffer -> Math.min(1, buffer.diskBytes() / (double) buffer.limitBytes()))
-                .max()
-                .orElse(0);
-        Sample last =
-                new Sample(now, bridge.counts().enqueue() - bridge.counts().dequeue(), filled, freeBytes);
-        if (samples.isEmpty() || !now.isBefore(samples.getLast().at().plus(SAMPLE_INTERVAL))) {
-            samples.add(last);
+        long backlog = bridge.counts().enqueue() - bridge.counts().dequeue();
+        boolean hasBacklog = bridge.oldestAgeMs() >= MIN_BACKLOG_AGE.toMillis();
+        if (!hasBacklog) {
+            partitions.clear();
         }
-        while (samples.getFirst().at().isBefore(now.minus(SPAN))) {
-            samples.removeFirst();
-        }
+        partitions.keySet().removeIf(index -> index >= bridge.buffers().size());
+        bridge.buffers().forEach(buffer -> measure(buffer, backlog));
+        Sample last = new Sample(now, backlog, freeBytes + bridge.diskBytes());
+        keep(last);
+
         Sample first = samples.getFirst();
-        double seconds = Duration.between(first.at(), now).toMillis() / 1000.0;
-        if (seconds < MIN_SPAN.toSeconds() || bridge.oldestAgeMs() < MIN_BACKLOG_AGE.toMillis()) {
-            return bridge.with(new BacklogForecast(since, null, null, freeBytes));
+        double seconds = last.secondsSince(first);
+        Instant fullAt = null;
+        Instant drainedAt = null;
+        if (hasBacklog && seconds >= MIN_SPAN.toSeconds()) {
+            double messagesPerSecond = (backlog - first.backlog()) / seconds;
+            if (messagesPerSecond > 0) {
+                double toLimit = secondsToLimit(bridge, messagesPerSecond);
+                double toFullVolume = freeBytes == 0 ? toLimit : secondsToFullVolume(last, messagesPerSecond);
+                fullAt = after(Math.min(toLimit, toFullVolume), now);
+            } else if (messagesPerSecond < 0) {
+                drainedAt = after(backlog / -messagesPerSecond, now);
+            }
         }
-        double limit = (1 - last.filled()) / Math.max(0, last.filled() - first.filled());
-        double volume = (double) freeBytes / Math.max(0, first.freeBytes() - freeBytes);
-        double drained = (double) last.backlog() / Math.max(0, first.backlog() - last.backlog());
-        boolean grows = last.backlog() > first.backlog();
-        return bridge.with(new BacklogForecast(
-                since,
-                grows ? after(Math.min(limit, freeBytes == 0 ? limit : volume) * seconds, now) : null,
-                after(drained * seconds, now),
-                freeBytes));
+        return bridge.with(new BacklogForecast(since, fullAt, drainedAt, freeBytes));
     }
 
-    /** Null beyond the horizon, which includes the infinity or NaN of a division by zero. */
+    private void measure(BufferSnapshot buffer, long backlog) {
+        PartitionGrowth growth = partitions.get(buffer.index());
+        if (growth == null || growth.isOutdated(backlog)) {
+            partitions.put(buffer.index(), new PartitionGrowth(backlog, buffer.diskBytes()));
+        } else {
+            growth.add(backlog, buffer.diskBytes());
+        }
+    }
+
+    private void keep(Sample sample) {
+        if (samples.isEmpty() || !sample.at().isBefore(samples.getLast().at().plus(SAMPLE_INTERVAL))) {
+            samples.add(sample);
+        }
+        while (samples.getFirst().at().isBefore(sample.at().minus(SPAN))) {
+            samples.removeFirst();
+        }
+    }
+
+    private double secondsToLimit(BridgeSnapshot bridge, double messagesPerSecond) {
+        double soonest = Double.POSITIVE_INFINITY;
+        for (BufferSnapshot buffer : bridge.buffers()) {
+            PartitionGrowth growth = partitions.get(buffer.index());
+            if (growth != null && buffer.limitBytes() > 0) {
+                double left = buffer.limitBytes() - growth.peakBytes();
+                soonest = Math.min(soonest, secondsToFill(left, growth.bytesPerMessage() * messagesPerSecond));
+            }
+        }
+        return soonest;
+    }
+
+    private double secondsToFullVolume(Sample last, double messagesPerSecond) {
+        double left = last.room();
+        double bytesPerSecond = bytesPerSecondOfOthers();
+        for (PartitionGrowth growth : partitions.values()) {
+            left -= growth.peakBytes();
+            bytesPerSecond += growth.bytesPerMessage() * messagesPerSecond;
+        }
+        return secondsToFill(left, bytesPerSecond);
+    }
+
+    private static double secondsToFill(double bytes, double bytesPerSecond) {
+        return bytesPerSecond > 0 ? Math.max(0, bytes) / bytesPerSecond : Double.POSITIVE_INFINITY;
+    }
+
+    /** The rate at which other bridges and programs have filled the volume in most periods. */
+    private double bytesPerSecondOfOthers() {
+        List<Sample> all = List.copyOf(samples);
+        int intervals = all.size() - 1;
+        int periods = Math.min(PERIODS, intervals);
+        if (periods < PERIODS_OF_TREND) {
+            return 0;
+        }
+        double[] rates = new double[periods];
+        for (int period = 0; period < periods; period++) {
+            Sample from = all.get(period * intervals / periods);
+            Sample to = all.get((period + 1) * intervals / periods);
+            rates[period] = (from.room() - to.room()) / to.secondsSince(from);
+        }
+        Arrays.sort(rates);
+        return Math.max(0, rates[periods - PERIODS_OF_TREND]);
+    }
+
+    /** Null beyond the horizon. */
     private static @Nullable Instant after(double seconds, Instant now) {
         return seconds >= 0 && seconds <= HORIZON.toSeconds()
                 ? now.plusSeconds((long) seconds).truncatedTo(ChronoUnit.SECONDS)

@@ -2,15 +2,25 @@ package dev.mqttdq.bridge.status;
 
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.bridge;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.bufferRow;
+import static java.time.temporal.ChronoUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TrendTest {
 
     private static final Instant NIGHT = Instant.parse("2026-01-15T03:00:00Z");
+
+    private static final long GB = 1L << 30;
+    private static final long BYTES_PER_SECOND = 250;
+    private static final int SEGMENT_SECONDS = 8_400;
+    private static final long CAPACITY = 8 * SEGMENT_SECONDS * BYTES_PER_SECOND;
 
     private final Trend trend = new Trend();
 
@@ -33,12 +43,101 @@ class TrendTest {
 
     @Test
     void estimatesWhenTheVolumeIsFullIfThatIsSooner() {
-        trend.sample(waits(100, 100, false), 3_000, NIGHT);
+        trend.sample(waits(100, 100, false), 300, NIGHT);
 
-        BridgeSnapshot outlook = trend.sample(waits(200, 200, false), 2_000, NIGHT.plusSeconds(60));
+        BridgeSnapshot outlook = trend.sample(waits(200, 200, false), 200, NIGHT.plusSeconds(60));
 
         assertThat(outlook.outlook().fullAt()).isEqualTo(NIGHT.plusSeconds(60 + 120));
-        assertThat(outlook.outlook().freeBytes()).isEqualTo(2_000);
+        assertThat(outlook.outlook().freeBytes()).isEqualTo(200);
+    }
+
+    @Test
+    void aProgramThatKeepsWritingBringsTheFullVolumeCloser() {
+        Instant fullAt = null;
+        for (int minute = 0; minute <= 5; minute++) {
+            fullAt = fullAt(minute * 60, minute * 6_000L, GB, 7_000_000 - minute * 1_000_000L);
+        }
+
+        assertThat(fullAt).isCloseTo(NIGHT.plusSeconds(7 * 60), within(1, SECONDS));
+    }
+
+    /** The file is written between two samples, or across one. */
+    @ParameterizedTest
+    @CsvSource({"5, 1", "5, 2", "60, 1", "60, 2"})
+    void oneWriteByAnotherProgramIsNoTrend(int interval, int steps) {
+        for (int second = 0; second <= 900; second += interval) {
+            long own = second * 300L;
+            long written = Math.min(steps, Math.max(0, (second - 300) / interval));
+            long free = 5 * GB - own - written * 20_000_000 / steps;
+
+            // The volume lasts about 200 days, which is beyond the horizon.
+            assertThat(fullAt(second, own, 100 * GB, free)).as("at %d s", second).isNull();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.07, true", "0.07, false", "0.3, true", "0.7, false", "1, true"})
+    void theEstimateIsSteadyOnceTwoSegmentsWereCompressed(double ratio, boolean limitIsFirst) {
+        int fullSecond = 0;
+        while (sawtooth(fullSecond, ratio) < CAPACITY) {
+            fullSecond++;
+        }
+        for (int second = 0; second < fullSecond; second += 60) {
+            long bytes = sawtooth(second, ratio);
+            Instant fullAt = limitIsFirst
+                    ? fullAt(second, bytes, CAPACITY, 0)
+                    : fullAt(second, bytes, 100 * GB, CAPACITY - bytes);
+            if (second > 2 * SEGMENT_SECONDS + 60) {
+                // The estimate cannot know where in its last segment the partition reaches the limit.
+                long tolerance = SEGMENT_SECONDS + fullSecond / 20;
+                assertThat(fullAt)
+                        .as("at %d s", second)
+                        .isCloseTo(NIGHT.plusSeconds(fullSecond), within(tolerance, SECONDS));
+            }
+        }
+    }
+
+    @Test
+    void theFirstCompressionDoesNotMoveTheEstimate() {
+        Instant before = null;
+        int second = 0;
+        for (; second < SEGMENT_SECONDS; second += 60) {
+            before = fullAt(second, sawtooth(second, 0.1), CAPACITY, 0);
+        }
+
+        assertThat(fullAt(second, sawtooth(second, 0.1), CAPACITY, 0)).isCloseTo(before, within(1, SECONDS));
+    }
+
+    @Test
+    void theEstimateComesCloserWhenSegmentsNoLongerShrink() {
+        int change = 5 * SEGMENT_SECONDS;
+        long bytes = 0;
+        Instant fullAt = null;
+        int second = 0;
+        for (; bytes < CAPACITY; second += 60) {
+            bytes = sawtooth(Math.min(second, change), 0.1) + Math.max(0, second - change) * BYTES_PER_SECOND;
+            fullAt = fullAt(second, bytes, CAPACITY, 0);
+        }
+
+        assertThat(fullAt).isBefore(NIGHT.plusSeconds(second));
+    }
+
+    /** The files of a backlog whose sealed segments shrink to this ratio, with a journal that is emptied regularly. */
+    private static long sawtooth(int second, double ratio) {
+        int sealed = second / SEGMENT_SECONDS;
+        long compressed = (long) (sealed * ratio * SEGMENT_SECONDS * BYTES_PER_SECOND);
+        long journal = second % 600 * BYTES_PER_SECOND / 5;
+        return compressed + second % SEGMENT_SECONDS * BYTES_PER_SECOND + journal;
+    }
+
+    /** One message arrives each second, during an outage. */
+    private @Nullable Instant fullAt(int second, long bytes, long limit, long free) {
+        BridgeSnapshot bridge = bridge("a")
+                .counters(second, 0, 0, 0)
+                .buffer(bufferRow(0, true, false, second, bytes, limit, 15_000, null))
+                .disconnected("refused")
+                .build();
+        return trend.sample(bridge, free, NIGHT.plusSeconds(second)).outlook().fullAt();
     }
 
     @Test
