@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.api.metrics.Series;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
+import dev.mqttdq.bridge.status.BridgeFinding;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -78,6 +79,7 @@ class ApiDocumentsTest {
 
     private static final Map<Class<?>, String> SCHEMAS = Map.ofEntries(
             Map.entry(BridgeSnapshot.class, "BridgeDetail"),
+            Map.entry(BridgeFinding.class, "BridgeFinding"),
             Map.entry(BufferSnapshot.class, "BufferDetail"),
             Map.entry(ConnectorSnapshot.class, "ConnectorDetail"),
             Map.entry(QueueStats.class, "QueueStats"),

@@ -219,7 +219,7 @@ public final class BridgeSnapshotBuilder {
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false),
-                new BacklogForecast(since, fullAt, drainedAt, freeBytes),
+                new BacklogForecast(since, fullAt, drainedAt, freeBytes, Map.of()),
                 local,
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),

@@ -164,6 +164,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Dead letters stored on disk",
                     bridge -> bridge.losses().deadLetters()),
             BRIDGE.series(
+                    "mqtt_dq_bridge_dead_letters_evicted_total",
+                    "Dead letters that were dropped at queue.dead_letter_bytes",
+                    bridge -> bridge.losses().evictedDeadLetters()),
+            BRIDGE.series(
                     "mqtt_dq_bridge_sessions_lost_total",
                     "Reconnects at which the source broker no longer had the session",
                     bridge -> bridge.sourceReport().sessionsLost()),

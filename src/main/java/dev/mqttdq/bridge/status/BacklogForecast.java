@@ -2,7 +2,10 @@ package dev.mqttdq.bridge.status;
 
 import static dev.mqttdq.bridge.status.BridgeSnapshot.either;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.BinaryOperator;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -16,19 +19,28 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param fullAt Estimated time at which a partition or the volume is full; null if not foreseeable
  * @param drainedAt Estimated time at which the backlog is delivered; null if it is empty or not shrinking
  * @param freeBytes Free bytes of the queue's volume; 0 if unknown
+ * @param findingStarts when each {@link BridgeFinding} began, by its kind; only sent to peers
  */
 @JsonNaming(SnakeCaseStrategy.class)
+@JsonIgnoreProperties(value = "finding_starts", allowSetters = true)
 public record BacklogForecast(
         @Nullable Instant since,
         @Nullable Instant fullAt,
         @Nullable Instant drainedAt,
-        long freeBytes) {
+        long freeBytes,
+        Map<String, Instant> findingStarts) {
 
-    public static final BacklogForecast UNKNOWN = new BacklogForecast(null, null, null, 0);
+    public static final BacklogForecast UNKNOWN = new BacklogForecast(null, null, null, 0, Map.of());
+
+    public BacklogForecast {
+        findingStarts = Map.copyOf(findingStarts);
+    }
 
     /** The worse of two nodes in each respect. */
     BacklogForecast plus(BacklogForecast other) {
         BinaryOperator<Instant> earlier = BinaryOperator.minBy(Instant::compareTo);
+        Map<String, Instant> starts = new HashMap<>(findingStarts);
+        other.findingStarts.forEach((kind, start) -> starts.merge(kind, start, earlier));
         return new BacklogForecast(
                 either(since, other.since, earlier),
                 either(fullAt, other.fullAt, earlier),
@@ -36,6 +48,7 @@ public record BacklogForecast(
                 LongStream.of(freeBytes, other.freeBytes)
                         .filter(known -> known > 0)
                         .min()
-                        .orElse(0));
+                        .orElse(0),
+                starts);
     }
 }

@@ -62,6 +62,7 @@ import tools.jackson.databind.annotation.JsonNaming;
     "status",
     "status_reason",
     "advice",
+    "findings",
     "starting",
     "outlook",
     "paused",
@@ -162,8 +163,13 @@ public record BridgeSnapshot(
                         null,
                         false))
                 .toList();
-        LossReport stored =
-                new LossReport(last.losses.deadLetters(), last.losses.lastDeadLetter(), losses.losing(), false);
+        LossReport stored = new LossReport(
+                last.losses.deadLetters(),
+                last.losses.lastDeadLetter(),
+                losses.losing(),
+                false,
+                false,
+                losses.evictedDeadLetters());
         return Records.copy(BridgeSnapshot.class, this, Map.of("buffers", closed, "losses", stored));
     }
 
@@ -297,6 +303,12 @@ public record BridgeSnapshot(
     @JsonProperty
     public @Nullable String advice() {
         return StatusRules.advice(this);
+    }
+
+    /** Each problem with its own time and remedy, losses first. Empty when the status is ok. */
+    @JsonProperty
+    public List<BridgeFinding> findings() {
+        return FindingList.of(this);
     }
 
     /** Whether the status is not ok only because the bridge is starting. */

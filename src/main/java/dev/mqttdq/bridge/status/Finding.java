@@ -1,12 +1,13 @@
 package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.message.Labelled;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The conditions that {@link StatusRules} can find in a bridge, each with its status, sentence and advice. */
 @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
-enum Finding {
+enum Finding implements Labelled {
     OK(BridgeStatus.OK, null, null, null),
     DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
     NOT_PURGED(
@@ -36,7 +37,7 @@ enum Finding {
             StatusRules::remoteProblem,
             "A queue partition is full, so publishers wait",
             "Restore or speed up delivery to the remote, or raise queue.max_total_bytes"),
-    TASK_FAILED(BridgeStatus.ERROR, StatusRules::warningProblem, "An internal error may have stopped the bridge", null),
+    TASK_FAILED(BridgeStatus.ERROR, null, "An internal error may have stopped the bridge", null),
     SUBSCRIPTION_REFUSED(
             BridgeStatus.ERROR,
             StatusRules::bridgeProblem,
@@ -73,8 +74,7 @@ enum Finding {
             null,
             "Paused by an operator; messages collect on disk",
             "Resume the bridge to deliver the backlog"),
-    MULTIPLE_RECEIVERS(
-            BridgeStatus.PARTIAL, StatusRules::warningProblem, "More than one receiver confirms the batches", null),
+    MULTIPLE_RECEIVERS(BridgeStatus.PARTIAL, null, "More than one receiver confirms the batches", null),
     NO_RECEIPTS(
             BridgeStatus.PARTIAL,
             StatusRules::remoteProblem,
@@ -84,7 +84,7 @@ enum Finding {
             BridgeStatus.PARTIAL,
             StatusRules::invalidTopicProblem,
             "Some messages have no valid topic at the remote, and stay queued because the dead letters are nearly full",
-            "Correct remote_topic, and then resend the dead letters; other topics are not affected"),
+            "Correct remote_topic and resend the dead letters, or stop those topics at their publishers"),
     STALLED(
             BridgeStatus.PARTIAL,
             StatusRules::anyProblem,
@@ -102,10 +102,10 @@ enum Finding {
             StatusRules::storeProblem,
             "A queue partition lost messages when it was opened",
             "Check the log for the lost messages, and the volume for faults"),
-    SOURCE_WARNING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Possible message loss at the source", null),
+    SOURCE_WARNING(BridgeStatus.PARTIAL, null, "Possible message loss at the source", null),
     /** {@link LossRules} has the sentence and the advice. */
     LOSING(BridgeStatus.PARTIAL, null, null, null),
-    PUBLISHERS_WAIT(BridgeStatus.PARTIAL, StatusRules::warningProblem, "Publishers wait", null),
+    PUBLISHERS_WAIT(BridgeStatus.PARTIAL, null, "Publishers wait", null),
     DEAD_LETTERING(
             BridgeStatus.PARTIAL,
             bridge -> StatusRules.other(bridge.losses().lastDeadLetter()),
@@ -117,14 +117,17 @@ enum Finding {
             StatusRules::remoteProblem,
             "The remote refuses some messages, which are being retried",
             "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
-    CLIENT_REFUSED(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A client needs attention", null),
-    MOVE_PENDING(BridgeStatus.PARTIAL, StatusRules::warningProblem, "A move of topics cannot finish", null),
+    CLIENT_REFUSED(BridgeStatus.PARTIAL, null, "A client needs attention", null),
+    MOVE_PENDING(BridgeStatus.PARTIAL, null, "A move of topics cannot finish", null),
     CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
 
     private static final String ASK_INSTANCES = "Check that all instances are running and can reach each other";
 
     final BridgeStatus status;
-    /** Finds the error to show, with any problem of the bridge as the fallback; null if none is shown. */
+    /**
+     * Finds the error to show, with any problem of the bridge as the fallback. If null, the error is the message of
+     * {@link StatusRules#warningBehind}, if there is one.
+     */
     final @Nullable Function<BridgeSnapshot, @Nullable DeliveryProblem> error;
 
     final @Nullable String sentence;
@@ -139,6 +142,50 @@ enum Finding {
         this.error = error;
         this.sentence = sentence;
         this.advice = advice;
+    }
+
+    /** The sentence, or a shorter form in the manual's terms. The EMQX plugin's API fixes some of the sentences. */
+    @Nullable
+    String title() {
+        return switch (this) {
+            case NONE_CONNECTED -> "All connections are down";
+            case SOME_CONNECTED -> "Only some connections are up";
+            case DRAINING_DISCONNECTED -> "Draining, and all connections are down";
+            case INVALID_TOPICS -> "Messages with an invalid topic stay queued";
+            case STALLED -> "The remote acknowledges nothing";
+            case DEAD_LETTERING -> "Some messages became dead letters";
+            case REFUSING -> "The remote refuses some messages";
+            default -> sentence;
+        };
+    }
+
+    /** Whether this would only repeat the earlier finding, or name its consequence. */
+    boolean isCoveredBy(Finding earlier) {
+        return switch (this) {
+            case STALLED -> earlier.explainsRemoteProblem() || earlier.holdsMessagesBack();
+            case NO_RECEIPTS, UNSTABLE, REFUSING -> earlier.explainsRemoteProblem();
+            case DRAINING -> earlier == DRAINING_DISCONNECTED;
+            case STORE_DAMAGED -> earlier == STORE_BROKEN || earlier == QUEUE_FULL;
+            default -> earlier == this;
+        };
+    }
+
+    private boolean explainsRemoteProblem() {
+        return switch (this) {
+            case CONNECTING,
+                    NONE_CONNECTED,
+                    SOME_CONNECTED,
+                    NO_NODE_RESPONDED,
+                    DRAINING_DISCONNECTED,
+                    NO_RECEIPTS,
+                    STALLED,
+                    UNSTABLE -> true;
+            default -> false;
+        };
+    }
+
+    private boolean holdsMessagesBack() {
+        return this == PAUSED || this == MULTIPLE_RECEIVERS || this == INVALID_TOPICS;
     }
 
     /** Where the messages are meanwhile. It follows the advice unless messages are being lost. */

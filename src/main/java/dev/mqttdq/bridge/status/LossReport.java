@@ -15,6 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param losing Rate and reason of message loss; null if there was none in the last five minutes
  * @param droppingDeadLetters Whether dead letters were dropped at queue.dead_letter_bytes in the last five minutes
  * @param lossEnded Whether the reported loss has stopped
+ * @param evictedDeadLetters Dead letters that were dropped at queue.dead_letter_bytes since startup
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record LossReport(
@@ -22,11 +23,12 @@ public record LossReport(
         @Nullable String lastDeadLetter,
         @Nullable Losing losing,
         boolean droppingDeadLetters,
-        boolean lossEnded) {
+        boolean lossEnded,
+        long evictedDeadLetters) {
 
     public LossReport(
             long deadLetters, @Nullable String lastDeadLetter, @Nullable Losing losing, boolean droppingDeadLetters) {
-        this(deadLetters, lastDeadLetter, losing, droppingDeadLetters, false);
+        this(deadLetters, lastDeadLetter, losing, droppingDeadLetters, false, 0);
     }
 
     public static final LossReport NONE = new LossReport(0, null, null, false);
@@ -37,7 +39,8 @@ public record LossReport(
                 lastDeadLetter == null ? other.lastDeadLetter : lastDeadLetter,
                 either(losing, other.losing, Losing::plus),
                 droppingDeadLetters || other.droppingDeadLetters,
-                (lossEnded || other.lossEnded) && !continues() && !other.continues());
+                (lossEnded || other.lossEnded) && !continues() && !other.continues(),
+                evictedDeadLetters + other.evictedDeadLetters);
     }
 
     private boolean continues() {

@@ -2,54 +2,72 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.status.Warning;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Describes a bridge's recent message loss, which the status names ahead of any other problem. */
 final class LossRules {
 
-    private static final String LOSING = "Messages are being lost: ";
-    private static final String LOST = "Messages were lost: ";
+    private static final String LOSING = "Messages are being lost";
+    private static final String LOST = "Messages were lost";
+
+    private static final Cause FULL_DEAD_LETTERS = new Cause(
+            "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
+            "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped",
+            "Raise queue.dead_letter_bytes");
+
+    private static final Cause NO_DEAD_LETTERS = new Cause(
+            "they cannot be delivered, and queue.dead_letter_bytes keeps none",
+            "they could not be delivered, and queue.dead_letter_bytes kept none",
+            "Fix the cause that the log names, and raise queue.dead_letter_bytes");
 
     /** @param warning null if the bridge itself has dropped the messages */
-    record Loss(String sentence, String advice, @Nullable Warning warning) {}
+    record Loss(
+            String kind,
+            String title,
+            String detail,
+            String advice,
+            @Nullable Warning warning) {
+
+        String sentence() {
+            return title + ": " + detail;
+        }
+    }
 
     private LossRules() {}
 
-    /** Null if no message was lost recently. A dead letter that is kept is no loss. */
+    /** The first of {@link #all}; null if no message was lost recently. */
     static @Nullable Loss of(BridgeSnapshot bridge) {
+        return all(bridge).stream().findFirst().orElse(null);
+    }
+
+    /** A dead letter that is kept is no loss. */
+    static List<Loss> all(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
-            return null;
+            return List.of();
         }
+        List<Loss> losses = new ArrayList<>();
         LossReport report = bridge.losses();
         Losing losing = report.losing();
+        boolean ended = report.lossEnded();
         if (losing != null && !Losses.makesDeadLetters(losing.reason())) {
-            return dropped(losing.reason()).describe(losing.reason(), report.lossEnded());
-        }
-        if (losing != null && report.deadLetters() == 0 && report.lastDeadLetter() != null) {
-            return new Cause(
-                            "they cannot be delivered, and queue.dead_letter_bytes keeps none",
-                            "they could not be delivered, and queue.dead_letter_bytes kept none",
-                            "Fix the cause that the log names, and raise queue.dead_letter_bytes")
-                    .describe(losing.reason(), report.lossEnded());
+            losses.add(dropped(losing.reason()).ofReason(losing.reason(), ended));
+        } else if (losing != null && report.deadLetters() == 0 && report.lastDeadLetter() != null) {
+            losses.add(NO_DEAD_LETTERS.ofReason(losing.reason(), ended));
         }
         if (report.droppingDeadLetters()) {
-            String sentence =
-                    LOSING + "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped";
-            if (report.lossEnded()) {
-                sentence = LOST + "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped";
-            }
-            return new Loss(sentence, "Raise queue.dead_letter_bytes", null);
+            losses.add(FULL_DEAD_LETTERS.ofKind("dropping_dead_letters", ended));
         }
-        return bridge.sourceReport().warnings().stream()
+        bridge.sourceReport().warnings().stream()
                 .filter(Warning::lost)
-                .findFirst()
-                .map(LossRules::atSource)
-                .orElse(null);
+                .forEach(warning -> losses.add(atSource(warning)));
+        return losses;
     }
 
     private static Loss atSource(Warning warning) {
-        String start = warning.reportsRefusal() ? LOSING : "Possible message loss at the source: ";
-        return new Loss(start + warning.message(), warning.advice(), warning);
+        String title = warning.reportsRefusal() ? LOSING : "Possible message loss at the source";
+        return new Loss(warning.kind(), title, warning.message(), warning.advice(), warning);
     }
 
     /** The reason is a label, because a newer peer may send one that this release does not know. */
@@ -88,9 +106,13 @@ final class LossRules {
 
     private record Cause(String present, String past, String advice) {
 
-        Loss describe(String reason, boolean ended) {
-            String sentence = ended ? LOST + reason + " (" + past + ")" : LOSING + reason + " (" + present + ")";
-            return new Loss(sentence, advice, null);
+        Loss ofReason(String reason, boolean ended) {
+            String detail = reason + " (" + (ended ? past : present) + ")";
+            return new Loss("dropping", ended ? LOST : LOSING, detail, advice, null);
+        }
+
+        Loss ofKind(String kind, boolean ended) {
+            return new Loss(kind, ended ? LOST : LOSING, ended ? past : present, advice, null);
         }
     }
 }

@@ -23,6 +23,11 @@ public final class Losses {
 
     private final Map<DropReason, LossDetector> detectors = new EnumMap<>(DropReason.class);
 
+    /** Each rebuild of the bridge opens its dead letters again, and the total must outlast that. */
+    private @Nullable DeadLetters latestLetters;
+
+    private long evictedDeadLetters;
+
     public Losses(QueueCounters counters) {
         for (DropReason reason : DropReason.ofBridges()) {
             if (!reason.isIntended()) {
@@ -43,15 +48,26 @@ public final class Losses {
 
     /** @param letters null if the bridge is not running */
     public synchronized LossReport report(@Nullable DeadLetters letters, long nanoTime) {
+        countEvictions(letters);
         Losing losing = now(nanoTime);
         boolean ongoing = losing != null && isOngoing(makesDeadLetters(losing.reason()), nanoTime);
         if (letters == null) {
-            return new LossReport(0, null, losing, false, losing != null && !ongoing);
+            return new LossReport(0, null, losing, false, losing != null && !ongoing, evictedDeadLetters);
         }
         boolean dropping = letters.isDropping(nanoTime);
         boolean recent = losing != null || dropping;
         boolean ended = recent && !ongoing && !letters.isStillDropping(nanoTime);
-        return new LossReport(letters.count(), letters.last(), losing, dropping, ended);
+        return new LossReport(letters.count(), letters.last(), losing, dropping, ended, evictedDeadLetters);
+    }
+
+    private void countEvictions(@Nullable DeadLetters letters) {
+        if (latestLetters != null) {
+            evictedDeadLetters += latestLetters.takeEvictions();
+        }
+        if (letters != null) {
+            evictedDeadLetters += letters.takeEvictions();
+        }
+        latestLetters = letters;
     }
 
     private boolean isOngoing(boolean ofDeadLetters, long nanoTime) {

@@ -14,6 +14,7 @@ import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.PartitionSettings;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -37,7 +38,7 @@ public final class StatusRules {
     /** A finding, and the condition under which it applies. */
     private record Rule(Finding finding, Predicate<BridgeSnapshot> applies) {}
 
-    /** The findings of a bridge whose connectors are all connected. The first that applies decides. */
+    /** The impairments of a running bridge. While all connectors are connected, the first that applies decides. */
     private static final List<Rule> WHILE_CONNECTED = List.of(
             new Rule(Finding.LOCAL_DISCONNECTED, bridge -> bridge.local() == Local.DISCONNECTED),
             new Rule(Finding.STARTING, bridge -> bridge.local() == Local.OPENING),
@@ -48,7 +49,7 @@ public final class StatusRules {
             new Rule(Finding.PAUSED, BridgeSnapshot::paused),
             new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
-            new Rule(Finding.INVALID_TOPICS, bridge -> invalidTopicProblem(bridge) != null),
+            new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
             new Rule(Finding.STALLED, BridgeSnapshot::stalled),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
@@ -56,7 +57,8 @@ public final class StatusRules {
             new Rule(Finding.DEAD_LETTERING, StatusRules::isDeadLettering),
             new Rule(Finding.PUBLISHERS_WAIT, bridge -> waitingPublishers(bridge) != null),
             new Rule(Finding.UNSTABLE, StatusRules::isRemoteUnstable),
-            new Rule(Finding.REFUSING, bridge -> remoteProblem(bridge) != null),
+            new Rule(Finding.REFUSING, bridge -> remoteProblem(bridge) != null && !hasOnlyInvalidTopics(bridge)),
+            new Rule(Finding.INVALID_TOPICS, bridge -> invalidTopicProblem(bridge) != null),
             new Rule(Finding.CLIENT_REFUSED, bridge -> clientRefusal(bridge) != null),
             new Rule(Finding.MOVE_PENDING, bridge -> pendingMove(bridge) != null),
             new Rule(Finding.LOSING, bridge -> LossRules.of(bridge) != null),
@@ -99,7 +101,7 @@ public final class StatusRules {
     }
 
     /** Fills in the placeholder for the source broker. */
-    private static @Nullable String withSource(@Nullable String source, @Nullable String template) {
+    static @Nullable String withSource(@Nullable String source, @Nullable String template) {
         if (template == null) {
             return null;
         }
@@ -122,7 +124,7 @@ public final class StatusRules {
         return other == null || other.equals(loss.advice()) ? loss.advice() : loss.advice() + ". " + other;
     }
 
-    private static @Nullable String advice(Finding finding, BridgeSnapshot bridge, boolean losing) {
+    static @Nullable String advice(Finding finding, BridgeSnapshot bridge, boolean losing) {
         if (bridge.owner() != null && (finding == Finding.STORE_BROKEN || finding == Finding.STORE_DAMAGED)) {
             return "Check the Kafka topic named in the error, and who may change it";
         }
@@ -224,8 +226,27 @@ public final class StatusRules {
         if (bridge.local() == Local.REFUSED) {
             return Finding.SUBSCRIPTION_REFUSED;
         }
-        boolean connected = bridge.connectors().stream().allMatch(ConnectorSnapshot::connected);
-        return connected ? whileConnected(bridge) : notAllConnected(bridge);
+        return isConnected(bridge) ? whileConnected(bridge) : notAllConnected(bridge);
+    }
+
+    /** The deciding {@link #finding}, and then all others that apply. Some of them may overlap. */
+    static List<Finding> applicable(BridgeSnapshot bridge) {
+        List<Finding> found = new ArrayList<>(List.of(finding(bridge)));
+        if (!bridge.enabled() || bridge.lacksOwner() || workersMissing(bridge)) {
+            return found;
+        }
+        if (bridge.local() == Local.REFUSED) {
+            found.add(Finding.SUBSCRIPTION_REFUSED);
+        }
+        if (!isConnected(bridge)) {
+            found.add(notAllConnected(bridge));
+        }
+        WHILE_CONNECTED.stream().filter(rule -> rule.applies.test(bridge)).forEach(rule -> found.add(rule.finding));
+        return found;
+    }
+
+    private static boolean isConnected(BridgeSnapshot bridge) {
+        return bridge.connectors().stream().allMatch(ConnectorSnapshot::connected);
     }
 
     private static Finding notAllConnected(BridgeSnapshot bridge) {
@@ -253,6 +274,11 @@ public final class StatusRules {
         return Finding.OK;
     }
 
+    private static boolean hasOnlyInvalidTopics(BridgeSnapshot bridge) {
+        DeliveryProblem problem = remoteProblem(bridge);
+        return problem != null && problem.cause() == Cause.INVALID_TOPIC;
+    }
+
     private static boolean lacksReceipts(BridgeSnapshot bridge) {
         return bridge.connectors().stream().anyMatch(connector -> connector.cause() == Cause.NO_RECEIPTS);
     }
@@ -277,9 +303,10 @@ public final class StatusRules {
         return bufferMissing || connectorMissing;
     }
 
-    private static @Nullable DeliveryProblem error(Finding finding, BridgeSnapshot bridge) {
+    static @Nullable DeliveryProblem error(Finding finding, BridgeSnapshot bridge) {
         if (finding.error == null) {
-            return null;
+            Warning warning = warningBehind(finding, bridge);
+            return warning == null ? null : other(warning.message());
         }
         DeliveryProblem exact = finding.error.apply(bridge);
         return exact == null ? anyProblem(bridge) : exact;
@@ -301,13 +328,15 @@ public final class StatusRules {
         return text != null && conflict ? new DeliveryProblem(Cause.CLIENT_ID_CONFLICT, text) : other(text);
     }
 
-    /** The first warning that degrades the status and has no finding of its own. */
-    private static @Nullable Warning sourceWarning(BridgeSnapshot bridge) {
+    /** The warnings that degrade the status and have no finding of their own. */
+    static Stream<Warning> sourceWarnings(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
                 .filter(warning -> warning.degraded() && !warning.reportsRefusal())
-                .filter(warning -> !warning.equals(pendingMove(bridge)) && !warning.equals(waitingPublishers(bridge)))
-                .findFirst()
-                .orElse(null);
+                .filter(warning -> !warning.equals(pendingMove(bridge)) && !warning.equals(waitingPublishers(bridge)));
+    }
+
+    private static @Nullable Warning sourceWarning(BridgeSnapshot bridge) {
+        return sourceWarnings(bridge).findFirst().orElse(null);
     }
 
     private static @Nullable Warning pendingMove(BridgeSnapshot bridge) {
@@ -333,7 +362,7 @@ public final class StatusRules {
     }
 
     /** Null if the finding does not come from a warning. */
-    private static @Nullable Warning warningBehind(Finding finding, BridgeSnapshot bridge) {
+    static @Nullable Warning warningBehind(Finding finding, BridgeSnapshot bridge) {
         return switch (finding) {
             case TASK_FAILED -> warning(bridge, WarningKind.TASK_FAILED);
             case MULTIPLE_RECEIVERS -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS);
@@ -352,13 +381,12 @@ public final class StatusRules {
         };
     }
 
-    static @Nullable DeliveryProblem warningProblem(BridgeSnapshot bridge) {
-        Warning warning = warningBehind(finding(bridge), bridge);
-        return warning == null ? null : other(warning.message());
-    }
-
     static @Nullable DeliveryProblem remoteProblem(BridgeSnapshot bridge) {
-        return first(bridge.connectors().stream().map(ConnectorSnapshot::typedProblem));
+        DeliveryProblem found = null;
+        for (ConnectorSnapshot connector : bridge.connectors()) {
+            found = DeliveryProblem.moreUrgent(found, connector.typedProblem());
+        }
+        return found;
     }
 
     static @Nullable DeliveryProblem invalidTopicProblem(BridgeSnapshot bridge) {

@@ -45,6 +45,7 @@ public final class Trend {
     private final Map<Integer, PartitionGrowth> partitions = new HashMap<>();
     private @Nullable Finding finding;
     private Instant since = Instant.EPOCH;
+    private Map<String, Instant> findingStarts = Map.of();
 
     /** @param room the free bytes of the volume plus the bridge's own files, so that only other writers change it */
     private record Sample(Instant at, long backlog, long room) {
@@ -55,7 +56,7 @@ public final class Trend {
     }
 
     /**
-     * Records a sample, and returns the snapshot with the start of its status and the forecasts.
+     * Records a sample, and returns the snapshot with the starts of its status and findings, and the forecasts.
      *
      * @param freeBytes of the volume; 0 if unknown
      */
@@ -70,6 +71,7 @@ public final class Trend {
                 log.warn("{}: {}", bridge.name(), bridge.statusReason());
             }
         }
+        updateFindingStarts(bridge, now.truncatedTo(ChronoUnit.SECONDS));
         long backlog = bridge.counts().enqueue() - bridge.counts().dequeue();
         boolean hasBacklog = bridge.oldestAgeMs() >= MIN_BACKLOG_AGE.toMillis();
         if (!hasBacklog) {
@@ -94,7 +96,16 @@ public final class Trend {
                 drainedAt = after(backlog / -messagesPerSecond, now);
             }
         }
-        return bridge.with(new BacklogForecast(since, fullAt, drainedAt, freeBytes));
+        return bridge.with(new BacklogForecast(since, fullAt, drainedAt, freeBytes, findingStarts));
+    }
+
+    /** A finding keeps its start while others come and go. */
+    private void updateFindingStarts(BridgeSnapshot bridge, Instant now) {
+        Map<String, Instant> current = new HashMap<>();
+        for (BridgeFinding listed : bridge.findings()) {
+            current.put(listed.kind(), findingStarts.getOrDefault(listed.kind(), now));
+        }
+        findingStarts = current;
     }
 
     private void measure(BufferSnapshot buffer, long backlog) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.bridge.status.BufferSnapshot;
@@ -39,6 +40,7 @@ public final class NodeCodec {
     private static final JsonMapper JSON = JsonMapper.builder()
             .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
             .addMixIn(BridgeSnapshot.class, Whole.class)
+            .addMixIn(BacklogForecast.class, Whole.class)
             .addMixIn(BufferSnapshot.class, Whole.class)
             .addMixIn(ConnectorSnapshot.class, Whole.class)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -38,6 +38,7 @@ public final class DeadLetters {
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final boolean existed;
     private long maxBytes;
+    private long evictionsTaken;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
 
@@ -145,6 +146,13 @@ public final class DeadLetters {
     /** Like {@link #isDropping}, but false once the loss has ended. */
     public boolean isStillDropping(long nowNanos) {
         return isDropping(nowNanos) && drops.isOngoing(nowNanos);
+    }
+
+    /** The number dropped at the size limit since the last call. */
+    public synchronized long takeEvictions() {
+        long before = evictionsTaken;
+        evictionsTaken = counters.ownDrop(DropReason.LIMIT);
+        return evictionsTaken - before;
     }
 
     public long count() {

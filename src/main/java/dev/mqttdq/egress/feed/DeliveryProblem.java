@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import org.jspecify.annotations.Nullable;
 
 /** Why messages are not delivered. Code decides by the cause; the text is only for display. */
 public record DeliveryProblem(Cause cause, String text) {
@@ -37,5 +38,14 @@ public record DeliveryProblem(Cause cause, String text) {
         public boolean isUnstableConnection() {
             return this == CLIENT_ID_CONFLICT || this == POISON_SUSPECTED || this == RATE_LIMITED;
         }
+    }
+
+    /** The first that is present, except that invalid topics come last: they can last for weeks. */
+    public static @Nullable DeliveryProblem moreUrgent(
+            @Nullable DeliveryProblem first, @Nullable DeliveryProblem second) {
+        if (first == null || second == null) {
+            return first == null ? second : first;
+        }
+        return first.cause == Cause.INVALID_TOPIC && second.cause != Cause.INVALID_TOPIC ? second : first;
     }
 }

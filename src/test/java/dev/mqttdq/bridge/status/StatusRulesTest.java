@@ -212,6 +212,20 @@ class StatusRulesTest {
     }
 
     @Test
+    void listsAFindingOfItsStatusUnlessOk() {
+        assertThat(everyCondition()).allSatisfy(bridge -> {
+            BridgeSnapshot snapshot = bridge.snapshot();
+            if (snapshot.status() == BridgeStatus.OK) {
+                assertThat(snapshot.findings()).isEmpty();
+            } else {
+                assertThat(snapshot.findings())
+                        .extracting(BridgeFinding::status)
+                        .contains(snapshot.status());
+            }
+        });
+    }
+
+    @Test
     void isOkWithoutAReasonWhenHealthy() {
         Condition bridge = condition(CONNECTED, Store.SOUND, Local.SUBSCRIBED);
 

@@ -71,7 +71,9 @@ class TrendTest {
             long free = 5 * GB - own - written * 20_000_000 / steps;
 
             // The volume lasts about 200 days, which is beyond the horizon.
-            assertThat(fullAt(second, own, 100 * GB, free)).as("at %d s", second).isNull();
+            assertThat(fullAt(second, own, 100 * GB, free))
+                    .as("at %d s", second)
+                    .isNull();
         }
     }
 

@@ -7,16 +7,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.bridge.status.BacklogForecast;
+import dev.mqttdq.bridge.status.BridgeFinding;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.bridge.status.SourceReport;
+import dev.mqttdq.bridge.status.Trend;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.store.DropReason;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -46,6 +49,18 @@ class NodeCodecTest {
     @Test
     void roundTripsAView() {
         assertThat(NodeCodec.read(NodeCodec.write(VIEW))).isEqualTo(VIEW);
+    }
+
+    @Test
+    void peersLearnWhenEachFindingBegan() {
+        Instant start = Instant.parse("2026-01-15T12:51:00Z");
+        BridgeSnapshot bridge = new Trend().sample(VIEW.bridges().get(0), 0, start);
+
+        NodeView read = NodeCodec.read(NodeCodec.write(new NodeView("node-a", "i", 17, List.of(bridge))));
+
+        assertThat(read.bridges().get(0).findings())
+                .extracting(BridgeFinding::since)
+                .containsOnly(start);
     }
 
     @Test
