@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import java.nio.file.Path;
 import java.util.List;
@@ -93,6 +94,21 @@ class LossScenariosTest {
                 .startsWith("Messages are being lost: the dead letters have reached queue.dead_letter_bytes");
         site.run(ofMinutes(5));
         assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void evictedDeadLettersAreCountedAcrossARebuild() {
+        String settings = UP + "bridges.up { max_publish_retries = 1, queue.dead_letter_bytes = 64KB }\n";
+        rejectEveryMessage();
+        site.start(settings);
+        publish(12);
+        assertThat(site.bridge("up").losses().evictedDeadLetters()).isPositive();
+
+        site.reload(settings + "bridges.up.queue.seg_bytes = 1MB");
+        publish(12);
+
+        LossReport losses = site.bridge("up").losses();
+        assertThat(losses.evictedDeadLetters()).isEqualTo(24 - losses.deadLetters());
     }
 
     @Test

@@ -20,7 +20,7 @@ public final class DeliveryOutcomes {
 
     private static final Logger log = LoggerFactory.getLogger(DeliveryOutcomes.class);
 
-    /** An edit ends this delay at once. The retry only finds out whether the dead letters have room again. */
+    /** An edit ends this delay at once. The retry only finds out whether it may become a dead letter now. */
     private static final Duration INVALID_TOPIC_DELAY = Duration.ofMinutes(1);
 
     private final String bridge;
@@ -69,10 +69,11 @@ public final class DeliveryOutcomes {
 
     /**
      * Parks the topic of a message that has no valid topic at the remote, if the dead letters are nearly full. An edit
-     * can make it deliverable, so its dead letter must not evict another. Returns whether it was parked.
+     * can make it deliverable, so its dead letter evicts another only if the healthy topics would stop otherwise.
+     * Returns whether it was parked.
      */
     public boolean parkIfDeadLettersAreFull(PartitionFeed feed, StoredMessage stored, String detail) {
-        if (!context.sending().deadLetters().isNearlyFull(stored.message(), detail)) {
+        if (feed.willStopHealthyTopics() || !context.sending().deadLetters().isNearlyFull(stored.message(), detail)) {
             return false;
         }
         String event = Printable.of(stored.message().topic()) + ": " + detail;

@@ -145,6 +145,13 @@ final class ParkedTopics {
         List.copyOf(parked.values()).forEach(Parked::endDelay);
     }
 
+    void endDelay(String topic) {
+        Parked blocked = parked.get(topic);
+        if (blocked != null) {
+            blocked.endDelay();
+        }
+    }
+
     void resumeHeldBack() {
         parked.values().stream().filter(topic -> topic.awaitsFormer).toList().forEach(Parked::resume);
     }

@@ -46,6 +46,9 @@ public final class PartitionFeed {
     /** Reading also stops when deferred messages leave this many gaps in the settled offsets, which take memory. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
+    /** From this share of either limit on, invalid messages make room for the other topics. */
+    private static final double NEARLY_FULL = 0.98;
+
     /** Limits the tracked topics. The status names only one, and each retry reports its topic again. */
     private static final int MAX_REJECTIONS = 32;
 
@@ -69,6 +72,13 @@ public final class PartitionFeed {
     private final Map<Long, Integer> deadLettering = new HashMap<>();
     /** The topics that the remote has rejected. */
     private final Map<String, Rejection> rejections = new LinkedHashMap<>();
+
+    /** The lowest offset that the current settings cannot send. */
+    private long firstUnsendable = Long.MAX_VALUE;
+    /** The highest offset that the current settings have delivered. */
+    private long lastPublished = -1;
+    /** Above {@link #MAX_GAPS} only if the partition had that many already; see {@link #parkUnsendable}. */
+    private int gapLimit = MAX_GAPS;
 
     private List<FormerPartition> predecessors = List.of();
     /**
@@ -170,7 +180,27 @@ public final class PartitionFeed {
 
     private boolean isFull() {
         PartitionSnapshot stored = queue.snapshot();
-        return parked.waiting() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= MAX_GAPS);
+        return parked.waiting() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= gapLimit);
+    }
+
+    /**
+     * Whether reading will soon stop, although a message after an unsendable one was delivered. Without such a delivery
+     * {@code remote_topic} may fit no topic, and stopping keeps the backlog.
+     */
+    boolean willStopHealthyTopics() {
+        if (lastPublished <= firstUnsendable) {
+            return false;
+        }
+        return parked.waiting() >= NEARLY_FULL * MAX_PARKED || queue.snapshot().gaps() >= NEARLY_FULL * MAX_GAPS;
+    }
+
+    /** A backlog that drains reaches the limit long before their next retry would make room. */
+    private void resumeUnsendableTopics() {
+        rejections.forEach((topic, rejection) -> {
+            if (rejection.problem != null && rejection.problem.cause() == DeliveryProblem.Cause.INVALID_TOPIC) {
+                parked.endDelay(topic);
+            }
+        });
     }
 
     /**
@@ -179,6 +209,8 @@ public final class PartitionFeed {
      */
     public void settingsChanged() {
         rejections.clear();
+        firstUnsendable = Long.MAX_VALUE;
+        lastPublished = -1;
         attempts.endBackOffs(loop.nanoTime());
         parked.endDelays();
     }
@@ -194,6 +226,9 @@ public final class PartitionFeed {
 
     /** Reads ahead if less than a batch is ready and memory allows. */
     public void replenish(int batch) {
+        if (willStopHealthyTopics() && isFull()) {
+            resumeUnsendableTopics();
+        }
         parked.fetchDue();
         if (parked.needsRecall() && !recalling) {
             beginRecall();
@@ -366,7 +401,14 @@ public final class PartitionFeed {
      */
     public void parkUnsendable(StoredMessage message, Duration delay, DeliveryProblem problem) {
         String topic = message.message().topic();
-        if (rejections.containsKey(topic) || rejections.size() < MAX_REJECTIONS) {
+        if (firstUnsendable == Long.MAX_VALUE) {
+            // A start or an edit can find the gaps at their limit. Reading on adds none until a later message is
+            // settled, and only its delivery can show that there are healthy topics.
+            gapLimit = Math.max(MAX_GAPS, queue.snapshot().gaps() + 1);
+        }
+        firstUnsendable = Math.min(firstUnsendable, message.offset());
+        // The other half stays free for the remote's rejections.
+        if (rejections.containsKey(topic) || rejections.size() < MAX_REJECTIONS / 2) {
             rejections.put(topic, new Rejection(message.offset(), loop.nanoTime(), problem));
         }
         park(message, delay);
@@ -378,14 +420,13 @@ public final class PartitionFeed {
         }
     }
 
-    /** The problem of a topic that the remote keeps rejecting; null if there is none. */
+    /** The problem of a topic that the remote keeps rejecting, or else of an invalid one; null if there is none. */
     public @Nullable DeliveryProblem rejection() {
+        DeliveryProblem found = null;
         for (Rejection rejection : rejections.values()) {
-            if (rejection.problem != null) {
-                return rejection.problem;
-            }
+            found = DeliveryProblem.moreUrgent(found, rejection.problem);
         }
-        return null;
+        return found;
     }
 
     /** The result is counted only at the delivery, because a message can be prepared and sent several times. */
@@ -409,6 +450,7 @@ public final class PartitionFeed {
         memory.release(weight(message));
         if (settlement.equals(Settlement.PUBLISHED)) {
             published.add(message.offset());
+            lastPublished = Math.max(lastPublished, message.offset());
         } else {
             queue.settle(message.offset(), settlement);
         }

@@ -146,13 +146,11 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     public @Nullable DeliveryProblem problem() {
+        DeliveryProblem found = null;
         for (PartitionFeed feed : feeds.all()) {
-            DeliveryProblem rejection = feed.rejection();
-            if (rejection != null) {
-                return rejection;
-            }
+            found = DeliveryProblem.moreUrgent(found, feed.rejection());
         }
-        return null;
+        return found;
     }
 
     /** A retry is only written when it is alone. Until then, its earlier closes say nothing about the others. */
