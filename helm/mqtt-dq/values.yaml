@@ -177,6 +177,15 @@ secrets:
   # EMQXDQ_... keys then apply without a restart.
   asFiles: false
 
+accounts:
+  # Secret with password files of personal accounts for the web UI and API, from mosquitto_passwd or htpasswd -B. Changes
+  # need no restart.
+  secretName: ""
+  # The key of the operators' file. Empty if there is none.
+  operatorsKey: operators
+  # The key of the viewers' file. Empty if there is none.
+  viewersKey: viewers
+
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
   # Volume size. To calculate it, see docs/production.md#disk-sizing. To change it, see

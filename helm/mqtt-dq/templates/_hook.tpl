@@ -111,6 +111,9 @@ spec:
             {{- if and $migrate (include "mqtt-dq.kafkaTlsVolume" .) }}
             - {name: kafka-tls, mountPath: /kafka-tls, readOnly: true}
             {{- end }}
+            {{- if (.Values.accounts).secretName }}
+            - {name: accounts, mountPath: /accounts, readOnly: true}
+            {{- end }}
             {{- /* A claim may be attached to the node of a running pod. */}}
             {{- $passwords := and (.Values.queues.listener.passwordFile).secretName (include "mqtt-dq.passwordsVolume" .) }}
             {{- if $passwords }}
@@ -141,6 +144,9 @@ spec:
         {{- include "mqtt-dq.kafkaTlsVolume" . | nindent 8 }}
         {{- else }}
         - {name: data, emptyDir: {sizeLimit: 64Mi}}
+        {{- end }}
+        {{- with (.Values.accounts).secretName }}
+        - {name: accounts, secret: {secretName: {{ quote . }}, optional: true}}
         {{- end }}
         {{- with $passwords }}
         {{- . | nindent 8 }}

@@ -84,6 +84,9 @@ spec:
           mountPath: /secrets
           readOnly: true
         {{- end }}
+        {{- if (.Values.accounts).secretName }}
+        - {name: accounts, mountPath: /accounts, readOnly: true}
+        {{- end }}
         {{- if include "mqtt-dq.passwordsVolume" . }}
         - {name: listener-passwords, mountPath: /listener-passwords, readOnly: true}
         {{- end }}
@@ -116,6 +119,9 @@ spec:
         sizeLimit: 64Mi
     {{- if .Values.secrets.asFiles }}
     {{- include "mqtt-dq.secretsVolume" . | nindent 4 }}
+    {{- end }}
+    {{- with (.Values.accounts).secretName }}
+    - {name: accounts, secret: {secretName: {{ quote . }}, optional: true}}
     {{- end }}
     {{- with include "mqtt-dq.passwordsVolume" . }}
     {{- . | nindent 4 }}

@@ -47,6 +47,16 @@ env:
         key: cluster
         optional: true
   {{- end }}
+  {{- if (.Values.accounts).secretName }}
+  {{- with .Values.accounts.operatorsKey }}
+  - name: MQTT_DQ_OPERATOR_PASSWORD_FILE
+    value: {{ printf "/accounts/%s" . | quote }}
+  {{- end }}
+  {{- with .Values.accounts.viewersKey }}
+  - name: MQTT_DQ_VIEWER_PASSWORD_FILE
+    value: {{ printf "/accounts/%s" . | quote }}
+  {{- end }}
+  {{- end }}
   - name: MQTT_DQ_CLUSTER_SHARE_GROUP
     value: {{ default (include "mqtt-dq.fullname" .) .Values.cluster.shareGroup | quote }}
   - name: MQTT_DQ_KUBERNETES_CONFIG_MAP

@@ -212,6 +212,7 @@ function Header({data, page, home, troubled, sites, unsaved}) {
         <span class="spacer"></span>
         <span class="node" title="Responding nodes">${data.cluster.responded_nodes.join(', ')}</span>
         <span class="uptime">up ${duration(data.uptime_seconds * 1000)}</span>
+        ${data.user && html`<span class="account" title=${`Logged in as ${data.user}`}>${data.viewer ? 'Viewer' : 'Operator'} <b>${data.user}</b></span>`}
         <a class="configlink" href="#/config" aria-current=${page === 'config' ? 'page' : undefined}
            title=${`Generation ${data.config.generation}: ${data.config.source}, since ${new Date(data.config.since).toLocaleString()}`}>
           Configuration ${unsaved && html`<b>unsaved</b>`}

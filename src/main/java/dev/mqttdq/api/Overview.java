@@ -28,7 +28,8 @@ public record Overview(
         List<BridgeSnapshot> bridges,
         PageMeta meta,
         List<OrphanQueue> orphans,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean viewer) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean viewer,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String user) {
 
     @JsonNaming(SnakeCaseStrategy.class)
     public record ConfigSummary(
@@ -53,8 +54,14 @@ public record Overview(
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
             Instant copySavedAt) {}
 
+    /** @param user the account of the request; null if the result is not for the web UI */
     public static Overview of(
-            ClusterView view, ConfigurationState state, List<OrphanQueue> orphans, Paging paging, boolean viewer) {
+            ClusterView view,
+            ConfigurationState state,
+            List<OrphanQueue> orphans,
+            Paging paging,
+            boolean viewer,
+            @Nullable String user) {
         Reload last = state.lastReload();
         ConfigSummary config = new ConfigSummary(
                 state.generation(),
@@ -79,6 +86,7 @@ public record Overview(
                 page.items(),
                 page.meta(List.of()),
                 orphans,
-                viewer);
+                viewer,
+                user);
     }
 }

@@ -12,6 +12,7 @@ import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.ValidationReport;
+import dev.mqttdq.config.reload.AccountFiles;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.DeploymentCheck;
 import dev.mqttdq.config.source.ConfigFile;
@@ -89,6 +90,9 @@ final class CheckCommand implements Callable<Integer> {
             Stream.concat(
                             names.warnings(variables, terminal.variables()::apply).stream(),
                             names.unreferenced(variables).stream())
+                    .forEach(text -> notices.add(new Notice(Level.WARN, text)));
+            AccountFiles.ofVariables(terminal.variables())
+                    .check()
                     .forEach(text -> notices.add(new Notice(Level.WARN, text)));
         }
         if (tree.isEmpty()) {

@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
  */
 public final class PasswordFile {
 
+    /** The setting that names the listener's file. */
     public static final String KEY = "listener.password_file";
 
     private static final String BCRYPT = "{bcrypt}";
@@ -31,6 +32,7 @@ public final class PasswordFile {
     private static final int MAX_LISTED_LINES = 5;
     private static final int BUFFER_BYTES = 64 << 10;
 
+    private final String label;
     private final int maxUsers;
     private final Map<String, String> previous;
     private final Map<String, String> hashes = new HashMap<>();
@@ -41,20 +43,26 @@ public final class PasswordFile {
     private boolean tooLarge;
     private boolean hasAnyHash;
 
-    private PasswordFile(Map<String, String> previous, int maxUsers) {
+    private PasswordFile(String label, Map<String, String> previous, int maxUsers) {
+        this.label = label;
         this.previous = previous;
         this.maxUsers = maxUsers;
     }
 
-    /** @param previous earlier {@link #hashes}; unchanged ones are shared, and not validated again */
-    public static PasswordFile read(Path file, Map<String, String> previous, int maxUsers) throws IOException {
+    /**
+     * @param label names the file in warnings
+     * @param previous earlier {@link #hashes}; unchanged ones are shared, and not validated again
+     */
+    public static PasswordFile read(String label, Path file, Map<String, String> previous, int maxUsers)
+            throws IOException {
         try (InputStream in = RegularFile.open(file)) {
-            return read(in, previous, maxUsers);
+            return read(label, in, previous, maxUsers);
         }
     }
 
-    public static PasswordFile read(InputStream in, Map<String, String> previous, int maxUsers) throws IOException {
-        PasswordFile result = new PasswordFile(previous, maxUsers);
+    public static PasswordFile read(String label, InputStream in, Map<String, String> previous, int maxUsers)
+            throws IOException {
+        PasswordFile result = new PasswordFile(label, previous, maxUsers);
         result.readLines(in);
         result.finish();
         return result;
@@ -162,25 +170,25 @@ public final class PasswordFile {
 
     private void badLine(String cause) {
         if (++badLines <= MAX_LISTED_LINES) {
-            warnings.add(KEY + ": line " + lineNumber + " " + cause);
+            warnings.add(label + ": line " + lineNumber + " " + cause);
         }
     }
 
     private void finish() {
         lockedOut.forEach(hashes::remove);
         if (badLines > MAX_LISTED_LINES) {
-            warnings.add(KEY + " has " + badLines + " bad lines in all");
+            warnings.add(label + " has " + badLines + " bad lines in all");
         }
         if (tooLarge) {
-            warnings.add(KEY + " is too large for a heap that holds " + maxUsers + " users, so those from line "
+            warnings.add(label + " is too large for a heap that holds " + maxUsers + " users, so those from line "
                     + lineNumber + " on are locked out; raise -Xmx");
         }
         // With -U, mosquitto_passwd would also hash the hashes.
         if (!hasAnyHash && !lockedOut.isEmpty()) {
-            warnings.add(
-                    KEY + " has no hashes; if its passwords are plain text, convert it once with mosquitto_passwd -U");
+            warnings.add(label
+                    + " has no hashes; if its passwords are plain text, convert it once with mosquitto_passwd -U");
         } else if (hashes.isEmpty()) {
-            warnings.add(KEY + " has no users, so nobody can log in with it; add them with mosquitto_passwd");
+            warnings.add(label + " has no users, so nobody can log in with it; add them with mosquitto_passwd");
         }
     }
 }

@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -51,9 +53,10 @@ public final class PasswordFileUsers {
     private static final int COPY_STEP_BYTES = 64 << 10;
     private static final int COPY_ATTEMPTS = 5;
 
-    private static final String REMOVALS_WAIT = PasswordFile.KEY
-            + " keeps changing, so the users who are missing from it can still log in; leave it unchanged for 10 s";
+    private static final String REMOVALS_WAIT =
+            " keeps changing, so the users who are missing from it can still log in; leave it unchanged for 10 s";
 
+    private final String label;
     private final Path file;
     private final Predicate<String> isConfigured;
     private final LongSupplier nanoTime;
@@ -71,11 +74,25 @@ public final class PasswordFileUsers {
     private long changedAtNanos;
 
     /**
-     * Reads the file.
+     * Reads the listener's file.
      *
      * @param isConfigured whether a name is in {@code listener.users}, which overrides the file
      */
     public PasswordFileUsers(Path file, Predicate<String> isConfigured, LongSupplier nanoTime) {
+        this(PasswordFile.KEY, file, isConfigured, nanoTime);
+    }
+
+    /**
+     * Reads a file of HTTP accounts.
+     *
+     * @param label names the file in warnings
+     */
+    public PasswordFileUsers(String label, Path file, LongSupplier nanoTime) {
+        this(label, file, name -> false, nanoTime);
+    }
+
+    private PasswordFileUsers(String label, Path file, Predicate<String> isConfigured, LongSupplier nanoTime) {
+        this.label = label;
         this.isConfigured = isConfigured;
         this.file = file;
         this.nanoTime = nanoTime;
@@ -89,6 +106,10 @@ public final class PasswordFileUsers {
         return hash == null ? null : new Secret(hash);
     }
 
+    public Set<String> names() {
+        return Collections.unmodifiableSet(hashes.keySet());
+    }
+
     /** Whether the file is empty, unreadable, too large or mostly invalid. */
     public boolean locksOutMany() {
         return hashes.isEmpty() || (locksOutMany && !warnings.isEmpty());
@@ -96,7 +117,8 @@ public final class PasswordFileUsers {
 
     public List<String> warnings() {
         return removalsWait
-                ? Stream.concat(warnings.stream(), Stream.of(REMOVALS_WAIT)).toList()
+                ? Stream.concat(warnings.stream(), Stream.of(label + REMOVALS_WAIT))
+                        .toList()
                 : warnings;
     }
 
@@ -135,10 +157,7 @@ public final class PasswordFileUsers {
             }
             return false;
         } catch (IOException e) {
-            // The path may come from a secret variable.
-            String cause = CredentialFiles.cause(e).replace(file.toString(), "it");
-            pendingWarnings = List.of(PasswordFile.KEY + " cannot be read (" + cause
-                    + "), so its users are locked out; restore it, and let the service's user read it");
+            pendingWarnings = List.of(CredentialFiles.lockOutWarning(label, file, e));
             if (!attributes.isEmpty()) {
                 attributes = Map.of();
                 changedAtNanos = now;
@@ -156,7 +175,7 @@ public final class PasswordFileUsers {
         int maxUsers = MemoryBudget.OF_PROCESS.passwordFileUsers();
         long size = (Long) Objects.requireNonNull(before.get("size"));
         if (size > Math.min((long) maxUsers * COPIED_BYTES_PER_USER, Integer.MAX_VALUE / 2)) {
-            PasswordFile content = PasswordFile.read(file, hashes, maxUsers);
+            PasswordFile content = PasswordFile.read(label, file, hashes, maxUsers);
             return before.equals(readAttributes()) ? content : null;
         }
         byte[] copy = new byte[(int) size];
@@ -170,7 +189,7 @@ public final class PasswordFileUsers {
             }
         }
         return before.equals(readAttributes())
-                ? PasswordFile.read(new ByteArrayInputStream(copy), hashes, maxUsers)
+                ? PasswordFile.read(label, new ByteArrayInputStream(copy), hashes, maxUsers)
                 : null;
     }
 
@@ -210,7 +229,7 @@ public final class PasswordFileUsers {
         boolean many = due.size() > FEW_USERS || (!due.isEmpty() && due.size() == hashes.size());
         boolean waits = many && now - changedAtNanos < QUIET_FOR_ONE_USER.toNanos();
         if (waits && !removalsWait) {
-            log.warn(REMOVALS_WAIT);
+            log.warn("{}{}", label, REMOVALS_WAIT);
         }
         removalsWait = waits;
         if (due.isEmpty() || waits) {
@@ -220,7 +239,7 @@ public final class PasswordFileUsers {
         due.forEach(next::remove);
         due.forEach(missingSinceNanos::remove);
         hashes = next;
-        log.info("{}: removed {} of {} users", PasswordFile.KEY, due.size(), due.size() + next.size());
+        log.info("{}: removed {} of {} users", label, due.size(), due.size() + next.size());
         warnIfConfigured(due);
         return true;
     }
@@ -230,7 +249,7 @@ public final class PasswordFileUsers {
         if (!remaining.isEmpty()) {
             log.warn(
                     "{} has changed, but {} can still log in through listener.users; remove the name there too",
-                    PasswordFile.KEY,
+                    label,
                     PasswordFile.listed(remaining));
         }
     }

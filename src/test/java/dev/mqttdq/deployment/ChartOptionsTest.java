@@ -74,6 +74,29 @@ class ChartOptionsTest {
     }
 
     @Test
+    void mountsTheAccountFiles() throws IOException {
+        Object pod = pod(render("accounts: {secretName: team}"));
+
+        assertThat(at(pod, "volumes")).asString().contains("name=accounts", "secretName=team");
+        assertThat(at(pod, "containers", 0))
+                .asString()
+                .contains(
+                        "mountPath=/accounts,",
+                        "MQTT_DQ_OPERATOR_PASSWORD_FILE, value=/accounts/operators",
+                        "MQTT_DQ_VIEWER_PASSWORD_FILE, value=/accounts/viewers");
+    }
+
+    @Test
+    void anAccountFileWithoutAKeyIsNotConfigured() throws IOException {
+        Object pod = pod(render("accounts: {secretName: team, viewersKey: ''}"));
+
+        assertThat(at(pod, "containers", 0))
+                .asString()
+                .contains("MQTT_DQ_OPERATOR_PASSWORD_FILE")
+                .doesNotContain("MQTT_DQ_VIEWER_PASSWORD_FILE");
+    }
+
+    @Test
     void defaultsApplyToBridgesInApplication() throws IOException {
         Object resources = render("defaults: v2\napplication: {mqtt-dq: {remotes: {cloud: {server: cloud}}}}");
 

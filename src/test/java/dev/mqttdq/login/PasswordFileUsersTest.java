@@ -142,7 +142,7 @@ class PasswordFileUsersTest {
 
     @Test
     void boundsUsersLinesAndWarnings() throws IOException {
-        PasswordFile limited = PasswordFile.read(file, Map.of(), 2);
+        PasswordFile limited = PasswordFile.read(PasswordFile.KEY, file, Map.of(), 2);
         assertThat(limited.hashes()).containsOnlyKeys("a", "b");
         assertThat(limited.warnings()).singleElement().asString().contains("from line 3 on", "-Xmx");
 

@@ -42,7 +42,7 @@ class BridgesEndpoint {
 
     @ReadOperation
     Overview bridges() {
-        return Overview.of(node.current(), configurations.current(), operations.orphans(), Paging.ALL, false);
+        return Overview.of(node.current(), configurations.current(), operations.orphans(), Paging.ALL, false, null);
     }
 
     @ReadOperation

@@ -68,7 +68,8 @@ public class BridgesController {
                 configurations.current(),
                 operations.orphans(),
                 paging,
-                SecurityConfiguration.isViewer(request)));
+                SecurityConfiguration.isViewer(request),
+                request.getRemoteUser()));
     }
 
     @GetMapping("/bridges/{bridge}/settings")

@@ -70,7 +70,7 @@ class DiagnosticsController {
         if (SecurityConfiguration.isViewer(request)) {
             throw new ResponseStatusException(
                     HttpStatus.FORBIDDEN,
-                    "The diagnostics archive contains the log, so it requires the operator account");
+                    "The diagnostics archive contains the log, so it requires an operator account");
         }
         ConfigurationState state = configurations.current();
         Configuration configuration = state.configuration();
@@ -92,7 +92,7 @@ class DiagnosticsController {
             add(
                     zip,
                     "status.json",
-                    () -> json(Overview.of(views.current(), state, bridges.orphans(), Paging.ALL, false)));
+                    () -> json(Overview.of(views.current(), state, bridges.orphans(), Paging.ALL, false, null)));
             add(
                     zip,
                     "queues.json",

@@ -4,6 +4,7 @@ import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.cluster.view.PeerAccess;
 import dev.mqttdq.cluster.view.QueueNode;
+import dev.mqttdq.config.reload.AccountFiles;
 import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.RepeatedWarning;
@@ -24,6 +25,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
@@ -46,6 +48,7 @@ import org.springframework.security.web.authentication.www.BasicAuthenticationFi
  * Requires HTTP Basic authentication on both ports, except for health and Prometheus metrics on the management port,
  * and for peer requests with the cluster secret. The operator is {@code spring.security.user}; without a configured
  * password, Spring Boot generates one at each start and logs it once. {@code mqtt-dq.viewer} has read-only access.
+ * {@link PersonalAccounts} adds further accounts of both roles.
  */
 @Configuration(proxyBeanMethods = false)
 @EnableConfigurationProperties(ServiceProperties.class)
@@ -82,10 +85,18 @@ public class SecurityConfiguration {
                 "spring.security.reached.filter.name", name -> name.replaceFirst("[$][$]Lambda.*", ""));
     }
 
+    /** It must not be a {@link UserDetailsService}: Spring Boot would then not create the built-in operator. */
+    @Bean(initMethod = "startPolling")
+    PersonalAccounts personalAccounts(
+            ConfigurableEnvironment environment, ServiceProperties properties, LongSupplier nanoTime) {
+        return new PersonalAccounts(AccountFiles.of(environment), roles(properties.viewer()), nanoTime);
+    }
+
     @Bean
     SecurityFilterChain securityFilterChain(
             HttpSecurity http,
             UserDetailsService operators,
+            PersonalAccounts accounts,
             Environment environment,
             ServiceProperties properties,
             AuditLog audit,
@@ -104,7 +115,7 @@ public class SecurityConfiguration {
                 PasswordAuthenticator.DELAY);
         // The binder keeps a placeholder that it cannot resolve, and that text must not become the password.
         environment.resolveRequiredPlaceholders("${mqtt-dq.viewer.password:}");
-        UserDetailsService users = withViewer(operators, properties.viewer());
+        UserDetailsService users = allAccounts(operators, properties.viewer(), accounts);
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
                 .description("HTTP authentication failures")
                 .register(meters);
@@ -166,22 +177,27 @@ public class SecurityConfiguration {
                 || path.startsWith(QueueNode.PATH);
     }
 
-    /** Adds the viewer account. If it has the operator's name, the operator takes precedence. */
-    private static UserDetailsService withViewer(UserDetailsService operators, ServiceProperties.Viewer viewer) {
+    /** The built-in operator takes precedence over the built-in viewer, and both over the password files. */
+    private static UserDetailsService allAccounts(
+            UserDetailsService operators, ServiceProperties.Viewer viewer, PersonalAccounts accounts) {
         String password = viewer.password();
         return name -> {
             try {
                 return operators.loadUserByUsername(name);
             } catch (UsernameNotFoundException e) {
                 if (password.isEmpty() || !viewer.username().equals(name)) {
-                    throw e;
+                    return accounts.find(name).orElseThrow(() -> e);
                 }
                 return User.withUsername(name)
                         .password(password.startsWith("{") ? password : "{noop}" + password)
-                        .roles(viewer.payloads() ? new String[] {VIEWER, PAYLOADS} : new String[] {VIEWER})
+                        .roles(roles(viewer).toArray(String[]::new))
                         .build();
             }
         };
+    }
+
+    private static List<String> roles(ServiceProperties.Viewer viewer) {
+        return viewer.payloads() ? List.of(VIEWER, PAYLOADS) : List.of(VIEWER);
     }
 
     private static boolean isRead(HttpServletRequest request) {

@@ -30,6 +30,8 @@ final class KeyAdvice {
             "node-name",
             "require-valid-config",
             "native-crypto",
+            "operator.password-file",
+            "viewer.password-file",
             "viewer.username",
             "viewer.password",
             "viewer.payloads");

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,8 +35,10 @@ public final class DeploymentCheck {
             ConfigurationLoader loader = new ConfigurationLoader(context.getEnvironment(), variables);
             Configuration configuration = loader.load();
             // Only warnings, because the service starts with them, and so must an upgrade that runs this check.
-            Stream<Notice> unusable = loader.resources().problems(configuration).stream()
-                    .map(problem -> new Notice(Level.WARN, problem.toString()));
+            Stream<Notice> unusable = Stream.concat(
+                            loader.resources().problems(configuration).stream().map(Problem::toString),
+                            AccountFiles.of(context.getEnvironment()).check().stream())
+                    .map(text -> new Notice(Level.WARN, text));
             return configuration.with(
                     Stream.concat(configuration.notices().stream(), unusable).toList());
         }

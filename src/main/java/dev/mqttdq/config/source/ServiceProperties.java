@@ -39,6 +39,7 @@ public record ServiceProperties(
         @Nullable String nodeName,
         @DefaultValue("false") Boolean requireValidConfig,
         @DefaultValue("true") Boolean nativeCrypto,
+        @DefaultValue Operator operator,
         @DefaultValue Viewer viewer,
         @DefaultValue Kubernetes kubernetes) {
 
@@ -50,14 +51,19 @@ public record ServiceProperties(
         }
     }
 
+    /** @param passwordFile Password file with further operators. Changes to its content are hot-reloaded. */
+    public record Operator(@DefaultValue("") String passwordFile) {}
+
     /**
      * @param username User name of the read-only account for the web UI and API.
      * @param password Password or password hash of the read-only account. Empty disables it.
-     * @param payloads Whether the read-only account can see payloads, user properties and correlation data.
+     * @param passwordFile Password file with further read-only accounts. Changes to its content are hot-reloaded.
+     * @param payloads Whether read-only accounts can see payloads, user properties and correlation data.
      */
     public record Viewer(
             @DefaultValue("") String username,
             @DefaultValue("") String password,
+            @DefaultValue("") String passwordFile,
             @DefaultValue("false") Boolean payloads) {
 
         @Override
@@ -86,14 +92,23 @@ public record ServiceProperties(
         return bind(environment.getPropertySources(), new ValidationReport());
     }
 
+    /** The name of the built-in operator. A placeholder that cannot be resolved stays in it. */
+    public static String operatorName(ConfigurableEnvironment environment) {
+        return Binder.get(environment)
+                .bind("spring.security.user.name", String.class)
+                .orElse("user");
+    }
+
     /** Runs at every reload too, so that a mistake shows before the next restart. */
     public static void validate(PropertySources sources, ValidationReport findings) {
         Viewer viewer = bind(sources, findings).viewer();
         if (viewer.username().isEmpty() && !viewer.password().isEmpty()) {
             findings.warn("mqtt-dq.viewer.password is set without mqtt-dq.viewer.username");
         }
-        if (viewer.payloads() && viewer.password().isEmpty()) {
-            findings.warn("mqtt-dq.viewer.payloads has no effect without mqtt-dq.viewer.password");
+        if (viewer.payloads()
+                && viewer.password().isEmpty()
+                && viewer.passwordFile().isEmpty()) {
+            findings.warn("mqtt-dq.viewer.payloads has no effect without mqtt-dq.viewer.password or password-file");
         }
     }
 

@@ -80,7 +80,8 @@ public final class CredentialFiles {
         return load(
                 PASSWORD_FILE,
                 configuration.queues().listener().passwordFile(),
-                file -> PasswordFile.read(file, Map.of(), MemoryBudget.OF_PROCESS.passwordFileUsers()));
+                file -> PasswordFile.read(
+                        PasswordFile.KEY, file, Map.of(), MemoryBudget.OF_PROCESS.passwordFileUsers()));
     }
 
     private void checkPasswordFile(PasswordFile file) {
@@ -207,6 +208,12 @@ public final class CredentialFiles {
     private void cannotUse(String key, String cause) {
         unusable.add(new Problem(key, null, cause));
         notices.add(new Notice(Level.WARN, key + ": " + cause));
+    }
+
+    /** The warning about an unreadable password file. Omits the path, which may come from a secret variable. */
+    public static String lockOutWarning(String label, Path file, IOException failure) {
+        return label + " cannot be read (" + cause(failure).replace(file.toString(), "it")
+                + "), so its users are locked out; restore it, and let the service's user read it";
     }
 
     /** Why a file cannot be used. */

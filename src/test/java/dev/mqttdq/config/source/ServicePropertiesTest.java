@@ -40,6 +40,10 @@ class ServicePropertiesTest {
                                 "guest",
                                 "MQTT_DQ_VIEWER_PASSWORD",
                                 "s3cret",
+                                "MQTT_DQ_OPERATOR_PASSWORD_FILE",
+                                "/etc/operators",
+                                "MQTT_DQ_VIEWER_PASSWORD_FILE",
+                                "/etc/viewers",
                                 "MQTT_DQ_KUBERNETES_CONFIG_MAP",
                                 "site",
                                 "MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT",
@@ -54,7 +58,8 @@ class ServicePropertiesTest {
                         null,
                         false,
                         false,
-                        new ServiceProperties.Viewer("guest", "s3cret", false),
+                        new ServiceProperties.Operator("/etc/operators"),
+                        new ServiceProperties.Viewer("guest", "s3cret", "/etc/viewers", false),
                         new ServiceProperties.Kubernetes("site", null, null, Duration.ofSeconds(90))));
         assertThat(properties.toString()).doesNotContain("s3cret");
     }

@@ -1,0 +1,100 @@
+package dev.mqttdq.api.security;
+
+import dev.mqttdq.config.RuntimeWarnings;
+import dev.mqttdq.config.reload.AccountFiles;
+import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.login.PasswordFileUsers;
+import dev.mqttdq.loop.SerialLoop;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetails;
+
+/**
+ * The operators and viewers of the password files. Every request looks up its account here, and a tail is a series of
+ * requests, so a removed or changed password needs no further step.
+ *
+ * <p>The thread {@code accounts} polls the files, and any thread may read.
+ */
+final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(PersonalAccounts.class);
+
+    private final AccountFiles files;
+    private final String[] viewerRoles;
+    private final Optional<PasswordFileUsers> operators;
+    private final Optional<PasswordFileUsers> viewers;
+    private final SerialLoop loop;
+
+    private volatile List<String> nameWarnings = List.of();
+
+    /** Reads the files. */
+    PersonalAccounts(AccountFiles files, List<String> viewerRoles, LongSupplier nanoTime) {
+        this.files = files;
+        this.viewerRoles = viewerRoles.toArray(String[]::new);
+        operators = open(files.operators(), nanoTime);
+        viewers = open(files.viewers(), nanoTime);
+        loop = new SerialLoop("accounts", nanoTime);
+        checkNames();
+    }
+
+    private static Optional<PasswordFileUsers> open(AccountFiles.Source source, LongSupplier nanoTime) {
+        Path file = source.file();
+        return file == null ? Optional.empty() : Optional.of(new PasswordFileUsers(source.label(), file, nanoTime));
+    }
+
+    /** Without a file, this starts no thread. */
+    void startPolling() {
+        if (operators.isPresent() || viewers.isPresent()) {
+            loop.execute(() -> loop.repeatFromNow(PasswordFileUsers.POLL_INTERVAL, this::poll));
+        }
+    }
+
+    void poll() {
+        boolean viewersChanged = viewers.map(PasswordFileUsers::poll).orElse(false);
+        boolean operatorsChanged = operators.map(PasswordFileUsers::poll).orElse(false);
+        if (viewersChanged || operatorsChanged) {
+            checkNames();
+        }
+    }
+
+    private void checkNames() {
+        List<String> found = files.warnings(names(operators), names(viewers));
+        found.stream().filter(warning -> !nameWarnings.contains(warning)).forEach(log::warn);
+        nameWarnings = found;
+    }
+
+    private static Set<String> names(Optional<PasswordFileUsers> users) {
+        return users.map(PasswordFileUsers::names).orElse(Set.of());
+    }
+
+    /** A name in both files is a viewer. */
+    Optional<UserDetails> find(String name) {
+        return find(viewers, name, viewerRoles).or(() -> find(operators, name));
+    }
+
+    private static Optional<UserDetails> find(Optional<PasswordFileUsers> users, String name, String... roles) {
+        return users.map(file -> file.hash(name))
+                .map(Secret::value)
+                .map(hash -> User.withUsername(name).password(hash).roles(roles).build());
+    }
+
+    @Override
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>(nameWarnings);
+        operators.ifPresent(users -> warnings.addAll(users.warnings()));
+        viewers.ifPresent(users -> warnings.addAll(users.warnings()));
+        return warnings;
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+}
