@@ -3,6 +3,10 @@ package dev.mqttdq.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import dev.mqttdq.config.reload.ConfigurationBeans;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.testkit.Ports;
@@ -24,12 +28,15 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -111,6 +118,35 @@ class SeveralSourcesIT {
         await().atMost(PATIENCE).until(service().properties()::isComplete);
         assertThat(remotes()).containsExactlyInAnyOrder("main", "extra", "hidden");
         assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void aSourceThatStaysUnreadableIsLoggedOnceWithoutAStackTrace() {
+        failing.add("/secrets/hidden");
+        start();
+        Queue<ILoggingEvent> events = new ConcurrentLinkedQueue<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getThreadName().equals("configmap-watch") && event.getLevel() == Level.WARN) {
+                    events.add(event);
+                }
+            }
+        };
+        appender.start();
+        Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.addAppender(appender);
+        try {
+            // An edit is read at once, so no back-off delays these retries.
+            for (String remote : List.of("first", "second", "third")) {
+                put(configMap("mqtt-dq", remote));
+                await().atMost(PATIENCE).until(() -> remotes().contains(remote));
+            }
+        } finally {
+            root.detachAppender(appender);
+        }
+
+        assertThat(events).hasSizeLessThanOrEqualTo(1).allMatch(event -> event.getThrowableProxy() == null);
     }
 
     private ConfigurationService service() {

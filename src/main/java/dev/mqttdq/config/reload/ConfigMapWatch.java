@@ -4,6 +4,7 @@ import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.ConfigMaps;
+import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.startup.Phases;
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -46,6 +47,7 @@ final class ConfigMapWatch implements SmartLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(ConfigMapWatch.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration LONGEST_RETRY_DELAY = Duration.ofMinutes(2);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_PENDING = 16;
     private static final RequestConfig NO_RETRIES =
@@ -61,6 +63,7 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final Supplier<List<String>> unappliedSettings;
     private final SerialLoop loop = new SerialLoop("configmap-watch", System::nanoTime);
     private final BlockingQueue<ConfigMap> notified = new ArrayBlockingQueue<>(MAX_PENDING);
+    private final BackOff retries = new BackOff(BackOff.STEADY, LONGEST_RETRY_DELAY, () -> 0);
 
     private volatile boolean running;
     private @Nullable Watch watch;
@@ -72,6 +75,10 @@ final class ConfigMapWatch implements SmartLifecycle {
     private final Map<String, String> reportedWarnings = new HashMap<>();
     /** The version at the last refresh of the property sources; null also if it did not exist. */
     private @Nullable ConfigMap refreshed;
+
+    private String refreshFailure = "";
+    private String loggedWarnings = "";
+    private long nextRetryNanos = loop.nanoTime();
 
     /**
      * @param versions null unless the configuration file is mounted from this ConfigMap
@@ -139,22 +146,54 @@ final class ConfigMapWatch implements SmartLifecycle {
         }
     }
 
-    /** Returns the failure to read this ConfigMap, or an empty text. While any source is unread, each poll retries. */
+    /**
+     * Returns the failure to read this ConfigMap, or an empty text. A change is read at once. While any source is
+     * unread, the polls retry with a back-off.
+     */
     private String refreshPropertySources(@Nullable ConfigMap current) {
-        if (refresher == null || (Objects.equals(current, refreshed) && configMaps.areKnown())) {
+        if (refresher == null) {
             return "";
         }
+        boolean unchanged = Objects.equals(current, refreshed);
+        if (unchanged && refreshFailure.isEmpty() && configMaps.areKnown()) {
+            return "";
+        }
+        if (unchanged && loop.nanoTime() - nextRetryNanos < 0) {
+            return refreshFailure;
+        }
+        long startNanos = loop.nanoTime();
+        refreshed = current;
+        refreshFailure = refresh(refresher);
+        if (refreshFailure.isEmpty() && configMaps.areKnown()) {
+            retries.reset();
+        } else {
+            nextRetryNanos = startNanos + retries.next().toNanos();
+        }
+        return refreshFailure;
+    }
+
+    private String refresh(ContextRefresher sources) {
         propertySourcesRead |= isRead();
         try {
-            refresher.refresh();
+            logWarnings(RefreshWarnings.of(sources::refresh));
         } catch (RuntimeException e) {
             return NestedExceptionUtils.getMostSpecificCause(e).toString();
         }
-        if (!isRead()) {
-            return "Spring Cloud Kubernetes cannot read it";
+        return isRead() ? "" : "Spring Cloud Kubernetes cannot read it";
+    }
+
+    private void logWarnings(String warnings) {
+        if (warnings.equals(loggedWarnings)) {
+            return;
         }
-        refreshed = current;
-        return "";
+        loggedWarnings = warnings;
+        if (warnings.isEmpty()) {
+            log.info("Read all ConfigMaps and Secrets again");
+        } else {
+            log.warn(
+                    "Cannot read every ConfigMap and Secret ({}); check their names, the API and the pod's permissions",
+                    warnings);
+        }
     }
 
     private boolean isRead() {
