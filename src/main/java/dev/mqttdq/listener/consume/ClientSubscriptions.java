@@ -73,7 +73,7 @@ public final class ClientSubscriptions {
         maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
-    /** @param resolution a rejection while a plain filter has no queue, which may yet come back */
+    /** @param resolution a rejection while a plain filter has no queue, or the rules deny a restored subscription */
     private record Subscribed(Options options, Resolution resolution) {
 
         List<Resolved> queues() {
@@ -246,7 +246,9 @@ public final class ClientSubscriptions {
         consumers.forEach(consumer -> consumer.attach(context.subscriptions()));
         connection.subscriptionsChanged(kept());
         subscriptions.forEach((topic, subscribed) -> {
-            if (subscribed.resolution instanceof Rejection rejection && !isLockedOut(topic)) {
+            if (subscribed.resolution instanceof Rejection rejection
+                    && Resolution.isPlain(topic)
+                    && !isLockedOut(topic)) {
                 context.reports()
                         .unservedSubscription(client.toString(), topic, rejection.reason(), rejection.advice());
             }
@@ -307,24 +309,33 @@ public final class ClientSubscriptions {
     }
 
     /**
-     * Restores the subscriptions of a session under the present rules. Its client will not subscribe again, so a plain
-     * filter always stays.
+     * Restores the subscriptions of a session as a SUBSCRIBE would, under the present rules. Its client will not
+     * subscribe again, so a refused one stays without a consumer, until {@link #resolveAgain} grants it.
      */
     public void restore(Map<String, Options> ofSession) {
         ofSession.forEach((topic, options) -> {
-            Rejection rejection = subscribe(topic, options);
-            if (rejection == null) {
-                return;
-            }
-            boolean stays = Resolution.isPlain(topic);
-            if (stays) {
+            Rejection rejection = resubscribe(topic, options);
+            if (rejection != null) {
                 subscriptions.put(topic, new Subscribed(options, rejection));
-            }
-            if (!stays || rejection.equals(Rejection.NOT_ALLOWED)) {
-                reportRefusal(topic, rejection);
+                if (!Resolution.isPlain(topic) || rejection.equals(Rejection.NOT_ALLOWED)) {
+                    reportRefusal(topic, rejection);
+                }
             }
         });
         updateConsumers();
+    }
+
+    /** No SUBACK can tell the client of a problem with its queue, so the subscription stays and the operator is told. */
+    private @Nullable Rejection resubscribe(String topic, Options options) {
+        Rejection rejection = subscribe(topic, options);
+        if (rejection == null) {
+            var unused = resolveQueue(topic).thenAccept(problem -> {
+                if (problem != null) {
+                    context.loop().execute(() -> reportRefusal(topic, problem));
+                }
+            });
+        }
+        return rejection;
     }
 
     /** All subscriptions, for {@link #restore}. */
@@ -347,16 +358,18 @@ public final class ClientSubscriptions {
         return true;
     }
 
-    /** Resolves the plain filters again, after a change of the queues or the rules. */
+    /** Resolves the plain filters and the refused subscriptions again, after a change of the queues or the rules. */
     public void resolveAgain(List<MessageQueueSettings> queues) {
         boolean changed = false;
         for (Map.Entry<String, Subscribed> entry : subscriptions.entrySet()) {
             Subscribed known = entry.getValue();
-            Resolution now =
-                    Resolution.isPlain(entry.getKey()) ? resolve(entry.getKey(), () -> queues) : known.resolution;
-            if (!now.equals(known.resolution)) {
+            if (Resolution.isPlain(entry.getKey())) {
+                Resolution now = resolve(entry.getKey(), () -> queues);
+                changed |= !now.equals(known.resolution);
                 entry.setValue(new Subscribed(known.options, now));
-                changed = true;
+            } else if (known.resolution instanceof Rejection) {
+                // This only replaces the entry's value, which the iteration allows.
+                changed |= resubscribe(entry.getKey(), known.options) == null;
             }
         }
         if (changed) {
