@@ -460,7 +460,7 @@ public final class MqttListener
             log.info("Listener: restored {} sessions", content.sessions().size());
         }
         io.execute(() -> {
-            context.storedSessions().open(file, content, sessionWriter::execute);
+            context.storedSessions().open(file, content, sessionWriter::execute, context.sessions()::isConnected);
             context.sessions().restore(content.sessions(), context);
         });
     }
@@ -508,7 +508,7 @@ public final class MqttListener
         CompletableFuture<Void> saved = new CompletableFuture<>();
         io.execute(() -> {
             context.sessions().forgetExpiredSubscriptions();
-            context.storedSessions().flush().thenRun(() -> saved.complete(null));
+            context.storedSessions().close().thenRun(() -> saved.complete(null));
         });
         if (!io.await(saved, SAVE_TIMEOUT)) {
             log.warn("Listener: stopping before the last changes of its sessions are stored; check the disk");

@@ -150,6 +150,11 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         return expiresAtNanos - context.loop().nanoTime() <= 0;
     }
 
+    /** Whether its disconnected client could still find subscriptions. */
+    boolean isResumable() {
+        return !subscriptions.isEmpty() && !hasExpired();
+    }
+
     /** Keeps a restart from reviving a disconnected session. */
     void forgetSubscriptionsIfExpired() {
         if (!subscriptions.isEmpty() && hasExpired()) {

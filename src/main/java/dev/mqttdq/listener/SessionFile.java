@@ -48,7 +48,7 @@ final class SessionFile {
     /**
      * The result of a read.
      *
-     * @param sessions the least recently changed first
+     * @param sessions in the order of eviction
      * @param problem why sessions may be missing; null if the file is intact
      * @param newer whether a newer release wrote the file, so that it must not be changed
      */
@@ -72,6 +72,8 @@ final class SessionFile {
         String problem = null;
         if (reader.damagedLines > 0) {
             problem = catalog.locate(KEY) + " is damaged in " + reader.damagedLines + " of " + reader.lines + " lines";
+        } else if (reader.exceededLimit) {
+            problem = "the heap size (-Xmx) allows only the latest " + maxSessions;
         }
         return new Content(List.copyOf(reader.sessions.values()), problem, false);
     }
@@ -82,6 +84,7 @@ final class SessionFile {
         private final Map<ClientName, StoredSession> sessions = new LinkedHashMap<>();
         private int lines;
         private int damagedLines;
+        private boolean exceededLimit;
 
         LineReader(int maxSessions) {
             this.maxSessions = maxSessions;
@@ -118,6 +121,7 @@ final class SessionFile {
             }
             if (sessions.size() > maxSessions) {
                 sessions.remove(sessions.keySet().iterator().next());
+                exceededLimit = true;
             }
         }
     }
@@ -161,7 +165,16 @@ final class SessionFile {
      * @throws StorageException after deleting the file, if that is possible
      */
     void replace(List<StoredSession> sessions) {
-        writeOrDelete(() -> catalog.write(KEY, encode(HEADER, sessions), Catalog.Durability.DURABLE));
+        writeOrDelete(() -> reorder(sessions));
+    }
+
+    /**
+     * Replaces the file atomically with the sessions that it has already.
+     *
+     * @throws StorageException and keeps the file, which is still right
+     */
+    void reorder(List<StoredSession> sessions) {
+        catalog.write(KEY, encode(HEADER, sessions), Catalog.Durability.DURABLE);
     }
 
     /**

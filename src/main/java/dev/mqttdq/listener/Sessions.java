@@ -104,7 +104,7 @@ final class Sessions {
             Session oldest = group.iterator().next();
             group.remove(oldest);
             all.remove(oldest.name());
-            stored.remove(oldest.name());
+            stored.evict(oldest.name(), oldest.isResumable());
             oldest.publishWill();
         }
     }
@@ -112,6 +112,11 @@ final class Sessions {
     @Nullable
     Session find(ClientName name) {
         return all.get(name);
+    }
+
+    boolean isConnected(ClientName name) {
+        Session session = all.get(name);
+        return session != null && session.isConnected();
     }
 
     /** Closes a connection at the operator's request, and returns whether there was one. */

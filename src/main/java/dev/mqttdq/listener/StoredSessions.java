@@ -4,16 +4,19 @@ import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.TaskLoop;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +38,7 @@ final class StoredSessions {
 
     private static final Logger log = LoggerFactory.getLogger(StoredSessions.class);
 
-    private record Storage(SessionFile file, Executor writer) {}
+    private record Storage(SessionFile file, Executor writer, Predicate<ClientName> isConnected) {}
 
     private record Loss(String warning, long atNanos) {}
 
@@ -57,6 +60,9 @@ final class StoredSessions {
 
     /** The size that the file would have if each change were appended. */
     private long fileBytes;
+
+    /** The sessions that were added since the last rewrite, and so follow those of connected clients in the file. */
+    private int appendedSessions;
 
     private boolean dirty;
 
@@ -80,12 +86,12 @@ final class StoredSessions {
      *
      * @param writer runs the blocking writes
      */
-    void open(SessionFile file, SessionFile.Content content, Executor writer) {
+    void open(SessionFile file, SessionFile.Content content, Executor writer, Predicate<ClientName> isConnected) {
         if (content.newer()) {
             reportFailure(content.problem() + ". Until then, sessions do not survive a restart");
             return;
         }
-        storage = new Storage(file, writer);
+        storage = new Storage(file, writer, isConnected);
         content.sessions().forEach(this::add);
         if (content.problem() != null) {
             reportLoss("could not restore all sessions: " + content.problem()
@@ -105,6 +111,10 @@ final class StoredSessions {
         }
         if (session.isResumable() && fits(session)) {
             add(session);
+            if (before == null && ++appendedSessions > maxSessions.getAsInt() / 4) {
+                // After a crash the first sessions of the file are evicted first, and connected clients must not be.
+                needsRewrite = true;
+            }
             if (!session.equals(before)) {
                 changed(session);
             }
@@ -115,6 +125,17 @@ final class StoredSessions {
 
     void remove(ClientName name) {
         update(StoredSession.ended(name));
+    }
+
+    /** Removes a session to make room for another, and reports it if its client could have resumed it. */
+    void evict(ClientName name, boolean resumable) {
+        remove(name);
+        if (resumable) {
+            reportLoss("evicted the session of " + Printable.of(name.toString())
+                    + ", which was offline longest of over "
+                    + maxSessions.getAsInt() + ". Its client must subscribe again. Give clients fixed IDs or clean"
+                    + " sessions, or raise the heap size (-Xmx)");
+        }
     }
 
     private boolean fits(StoredSession session) {
@@ -174,9 +195,10 @@ final class StoredSessions {
         }
         Runnable write;
         if (needsRewrite) {
-            List<StoredSession> all = List.copyOf(sessions.values());
+            List<StoredSession> all = byLastConnection(target);
             write = () -> target.file.replace(all);
             fileBytes = sessionBytes;
+            appendedSessions = 0;
         } else {
             List<StoredSession> lines = List.copyOf(changes.values());
             write = () -> target.file.append(lines);
@@ -197,6 +219,31 @@ final class StoredSessions {
                         },
                         loop::execute);
         return done;
+    }
+
+    private List<StoredSession> byLastConnection(Storage target) {
+        return sessions.values().stream()
+                .sorted(Comparator.comparing(session -> target.isConnected.test(session.name())))
+                .toList();
+    }
+
+    /**
+     * The last {@link #flush}. A reconnect writes nothing, so this also stores the order of the last connections if
+     * the next run may have to evict. Completes normally.
+     */
+    CompletableFuture<Void> close() {
+        return flush().thenCompose(flushed -> {
+            Storage target = storage;
+            if (target == null || failure != null || sessions.size() <= maxSessions.getAsInt() / 2) {
+                return CompletableFuture.completedFuture(null);
+            }
+            List<StoredSession> all = byLastConnection(target);
+            return CompletableFuture.runAsync(() -> target.file.reorder(all), target.writer)
+                    .exceptionally(error -> {
+                        log.warn("Listener: cannot store the order of its sessions: {}", error.getMessage());
+                        return null;
+                    });
+        });
     }
 
     private void written() {

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -244,24 +245,116 @@ class RestartedSessionsIT {
 
     @Test
     void anEvictedSessionLeavesTheFile() {
+        restartWithSessions(ListenerFixture.MIN_SESSION_LIMIT);
+        resume().subscribe("$queue/jobs");
+        restart();
+
+        assertThat(stored())
+                .extracting(session -> session.name().clientId())
+                .hasSize(ListenerFixture.MIN_SESSION_LIMIT)
+                .startsWith("old-1")
+                .endsWith("device");
+    }
+
+    @Test
+    void anEvictionIsReported() {
+        restartWithSessions(ListenerFixture.MIN_SESSION_LIMIT);
+
+        cut(resume());
+
+        await().untilAsserted(() -> assertThat(fixture.listener().warnings())
+                .singleElement()
+                .asString()
+                .contains("evicted the session of old-0"));
+    }
+
+    @Test
+    void aRestartKeepsTheOrderOfTheLastConnections() {
+        restartWithSessions(ListenerFixture.MIN_SESSION_LIMIT);
+        connect(connect -> connect.clientId("old-0")).ping();
+        restart();
+
+        cut(resume());
+
+        connect(connect -> connect.clientId("old-0"));
+        assertThat(sessionPresent).isTrue();
+    }
+
+    private void restartWithSessions(int count) {
         stop();
-        int limit = ListenerFixture.MIN_SESSION_LIMIT;
         new SessionFile(new DiskCatalog(directory))
-                .replace(IntStream.range(0, limit)
+                .replace(IntStream.range(0, count)
                         .mapToObj(number -> new StoredSession(
                                 new ClientName(null, "old-" + number),
                                 Duration.ofHours(1),
                                 Map.of("$queue/jobs", new Options(0, false, false))))
                         .toList());
         start();
-        resume().subscribe("$queue/jobs");
+    }
+
+    @Test
+    void aResumedSubscriptionCreatesItsQueueAgain() {
+        resume().subscribe("$queue/jobs/work/#");
         restart();
 
-        assertThat(stored())
-                .extracting(session -> session.name().clientId())
-                .hasSize(limit)
-                .startsWith("old-1")
-                .endsWith("device");
+        resume().ping();
+
+        assertThat(fixture.queues.isToBeMade("jobs")).isTrue();
+    }
+
+    @Test
+    void aQueueThatCannotBeCreatedAgainIsReported() {
+        resume().subscribe("$queue/jobs/work/#");
+        restart();
+        fixture.queues.made = new CompletableFuture<>();
+        resume().ping();
+
+        fixture.queues.made.completeExceptionally(new IllegalStateException("no room"));
+
+        await().until(() -> fixture.count("refused_subscriptions") == 1);
+    }
+
+    @Test
+    void aDeniedSubscriptionDeliversNothing() {
+        WireClient denied = resumeUnderRulesThatDeny("$queue/jobs/work/#");
+
+        fixture.queues.publish("jobs", "work/1", "job");
+        fixture.change(open -> ListenerFixture.withRules(open, ListenerFixture.allow("$queue/another")));
+        denied.ping();
+
+        assertThat(fixture.queues.clients("jobs")).isEmpty();
+        assertThat(fixture.queues.isToBeMade("jobs")).isFalse();
+    }
+
+    @Test
+    void aDeniedSubscriptionWorksAfterARestartWithCorrectedRules() {
+        resumeUnderRulesThatDeny("$queue/jobs");
+        restart();
+
+        WireClient after = resume();
+        fixture.queues.publish("jobs", "t", "job");
+
+        assertThat(WireClient.text(after.nextPublish())).isEqualTo("job");
+    }
+
+    @Test
+    void aDeniedSubscriptionWorksAsSoonAsTheRulesAreCorrected() {
+        WireClient client = resumeUnderRulesThatDeny("$queue/jobs/work/#");
+
+        fixture.change(open -> ListenerFixture.withRules(open, ListenerFixture.allow("$queue/#", "work/#")));
+        fixture.queues.publish("jobs", "work/1", "job");
+
+        assertThat(WireClient.text(client.nextPublish())).isEqualTo("job");
+        assertThat(fixture.queues.isToBeMade("jobs")).isTrue();
+    }
+
+    private WireClient resumeUnderRulesThatDeny(String topic) {
+        resume().subscribe(topic);
+        stop();
+        start(open -> ListenerFixture.withRules(open, ListenerFixture.allow("$queue/typo")));
+        WireClient client = resume();
+        client.ping();
+        return client;
     }
 
     @Test

@@ -59,7 +59,7 @@ class SessionPowerFailureTest {
             ScriptedLoop loop = new ScriptedLoop();
             SessionFile file = new SessionFile(disk.catalog());
             StoredSessions sessions = new StoredSessions(loop, () -> MAX_SESSIONS);
-            sessions.open(file, file.read(MAX_SESSIONS), Runnable::run);
+            sessions.open(file, file.read(MAX_SESSIONS), Runnable::run, name -> false);
             alive = true;
             disk.beforeSync(1 + random.nextInt(30), () -> {
                 alive = false;

@@ -66,7 +66,11 @@ class StoredSessionsTest {
 
     private void start() {
         sessions = new StoredSessions(loop, () -> MAX_SESSIONS);
-        sessions.open(file, file.read(MAX_SESSIONS), writes::add);
+        sessions.open(
+                file,
+                file.read(MAX_SESSIONS),
+                writes::add,
+                name -> name.clientId().equals("connected"));
     }
 
     private static StoredSession session(String client, String topic) {
@@ -266,6 +270,40 @@ class StoredSessionsTest {
         file.replace(all);
 
         assertThat(read()).isEqualTo(all.subList(2, all.size()));
+    }
+
+    @Test
+    void sessionsBeyondTheLimitAreReportedAtTheStart() {
+        file.replace(IntStream.rangeClosed(0, MAX_SESSIONS)
+                .mapToObj(number -> session("c" + number, "$queue/q"))
+                .toList());
+
+        start();
+
+        assertThat(sessions.warnings()).singleElement().asString().contains("allows only the latest 10");
+    }
+
+    @Test
+    void aCrashFindsAConnectedClientAmongTheLatest() {
+        store(session("connected", "$queue/q"));
+
+        for (int number = 1; number < MAX_SESSIONS; number++) {
+            store(session("random-" + number, "$queue/q"));
+        }
+
+        assertThat(read().indexOf(session("connected", "$queue/q"))).isGreaterThan(MAX_SESSIONS / 2);
+    }
+
+    @Test
+    void aFullDiskAtShutdownKeepsTheStoredSessions() {
+        IntStream.range(0, MAX_SESSIONS).forEach(number -> store(session("c" + number, "$queue/q")));
+        diskFull = true;
+
+        CompletableFuture<Void> closed = sessions.close();
+        pass(Duration.ZERO);
+
+        assertThat(closed).isCompleted();
+        assertThat(read()).hasSize(MAX_SESSIONS);
     }
 
     @Test
