@@ -75,7 +75,7 @@ async function makesTheFirstBridge() {
   await reach(button('Create bridge and send a test message'));
   await page.keyboard.press('Enter');
   await page.getByRole('heading', {name: 'The message has arrived'}).waitFor();
-  await page.getByText('cloud accepted it as devices/test').waitFor();
+  await page.getByText('cloud accepted it as devices/verify').waitFor();
   await look('message');
   const saved = await (await page.request.get(`${api}/config`)).json();
   assert.equal(saved.defaults, 'v2');

@@ -61,7 +61,7 @@ export function Trial({name, base: {generation, source, tree: saved}, tree}) {
 }
 
 /** A topic that a filter, or the first of several, takes. */
-export const topicFor = filters => [filters].flat()[0].replaceAll('+', 'test').replace('#', 'test');
+export const topicFor = filters => [filters].flat()[0].replaceAll('+', 'verify').replace('#', 'verify');
 
 /** Sends a message through a bridge, and tells where it gets. */
 export function SendTest({name, filters}) {
