@@ -113,6 +113,27 @@ const states = {
     forgive('401');
   },
 
+  async findings() {
+    const findings = page.locator('.troubles .finding');
+    assert.deepEqual(await findings.locator('b').allInnerTexts(),
+      ['Messages are being lost', 'All connections are down', 'The local broker is not connected']);
+    const [loss, remote, source] = await findings.allInnerTexts();
+    assert.match(loss, /since 09:51 .*too_large.*\n+Raise max_packet_size/);
+    assert.match(remote, /since 09:56 .*Connection refused.*\n+Check that the remote is reachable/);
+    assert.match(source, /since 09:58 .*localhost:1883.*\n+Check that the local broker is reachable/);
+    await look('overview', 2);
+    await row('to-cloud').click();
+    await heading('to-cloud').waitFor();
+    assert.equal(await page.locator('.head .finding').count(), 3);
+    await look('bridge');
+
+    await page.keyboard.press('Escape');
+    await row('plant-south').click();
+    await heading('plant-south').waitFor();
+    await page.locator('.settings').last().waitFor();
+    assert.match(await page.locator('.figures .bad').innerText(), /Dropped\s+441/i);
+  },
+
   async refused() {
     const text = await page.locator('.troubles').innerText();
     assert.match(text, /plant-south.*135 \(not authorized\)/);

@@ -88,7 +88,7 @@ function Head({bridge, settings, act}) {
       ${settings && html`<${Route} settings=${settings} />`}
       ${concern ? html`<div class="reason"><${Trouble} concern=${concern} /></div>`
         : bridge.status_reason && html`<p class="reason">${bridge.status_reason}.</p>`}
-      ${(bridge.warnings ?? []).filter(({message}) => !bridge.status_reason?.includes(message)).map(({message, advice}) => html`
+      ${(bridge.warnings ?? []).filter(({message}) => !bridge.findings.some(({detail}) => detail?.includes(message))).map(({message, advice}) => html`
         <p key=${message} class="reason partial">${message}. ${advice && html`<span class="muted">${advice}.</span>`}</p>`)}
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
@@ -203,7 +203,7 @@ function Connectors({bridge, settings}) {
 }
 
 function Problem({text, bridge}) {
-  return text && !bridge?.status_reason?.includes(text) && html`<p class="problem">${text}</p>`;
+  return text && !bridge?.findings.some(({detail}) => detail?.includes(text)) && html`<p class="problem">${text}</p>`;
 }
 
 function Reasons({title, reasons, none}) {

@@ -35,10 +35,11 @@ export function ofBridge(bridge) {
   }
   const {name, since, full_at: full, drained_at: through, losing, dead_letters: dead} = bridge;
   return {
-    names: [name], place: addressOf.bridge, tone, since, full, through, dead, waiting: waiting(bridge),
+    names: [name], place: addressOf.bridge, tone, since: bridge.findings.length > 0 ? null : since, full, through, dead, waiting: waiting(bridge),
     lost: losing && !bridge.loss_ended && !DEAD_LETTER_REASONS.includes(losing.reason) ? losing.per_minute : 0,
     what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
-    todo: bridge.advice,
+    findings: bridge.findings.map(finding => ({...finding, tone: finding.lost ? 'error' : finding.status})),
+    todo: bridge.findings.length > 0 ? null : bridge.advice,
     nextAttempt: bridge.next_attempt_at,
     reconnecting: Boolean(bridge.next_attempt_at) || bridge.connectors.some(({status}) => status === 'disconnected'),
   };
@@ -57,7 +58,8 @@ export function ofQueue(queue) {
   const alone = stats.subscribers === 0 && stats.messages > 0 && (!queue.group_levels || queue.consumers === 'workers');
   const serious = stats.findings?.some(({kind, severity}) => severity === 'critical' || kind.startsWith('dropping')) ?? true;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
-  return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem, todo: sourceAdvice(queue)}
+  return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem,
+    findings: stats.findings?.filter(({severity}) => severity !== 'notice').map(ofQueueFinding), todo: sourceAdvice(queue)}
     : used >= NEARLY ? {...common, tone: 'error',
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
@@ -66,6 +68,12 @@ export function ofQueue(queue) {
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;
+}
+
+function ofQueueFinding({kind, message}) {
+  const [, title = message, separator, rest] = message.match(/^(.+?)([:;.]) (.+)$/s) ?? [];
+  const capitalized = text => text[0].toUpperCase() + text.slice(1);
+  return {kind, title: capitalized(title), ...separator === ':' ? {detail: rest} : {advice: rest && capitalized(rest)}};
 }
 
 function sourceAdvice({source, paused, stats}) {
@@ -86,16 +94,19 @@ export function byUrgency(concerns, most) {
   }
   const groups = new Map();
   for (const concern of concerns) {
-    const before = groups.get(concern.what);
-    groups.set(concern.what, before ? together(before, concern) : concern);
+    const key = [concern.what, ...(concern.findings ?? []).map(({kind}) => kind)].join('\n');
+    const before = groups.get(key);
+    groups.set(key, before ? together(before, concern) : concern);
   }
   return [...groups.values()].sort(worse);
 }
 
 function together(one, other) {
-  const least = key => [one[key], other[key]].filter(time => time).sort()[0];
+  const earliest = (...times) => times.filter(time => time).sort()[0];
+  const least = key => earliest(one[key], other[key]);
+  const findings = one.findings?.map((finding, index) => ({...finding, since: earliest(finding.since, other.findings[index].since)}));
   const sum = key => (one[key] ?? 0) + (other[key] ?? 0);
-  return {...one, names: [...one.names, ...other.names], since: least('since'), full: least('full'), through: null,
+  return {...one, names: [...one.names, ...other.names], findings, since: least('since'), full: least('full'), through: null,
     nextAttempt: least('nextAttempt'), waiting: sum('waiting'), dead: sum('dead'), lost: sum('lost')};
 }
 

@@ -10,19 +10,24 @@ const SHOWN = 5;
 /**
  * A running bridge is not healthy if the configuration lets no device publish to it.
  *
- * @param {{name: string, status: string, status_reason?: string}} bridge
+ * @param {{name: string, status: string, status_reason?: string, findings: object[]}} bridge
  * @param {string[]} [warnings] of the configuration
  */
 export function withDeviceAccess(bridge, warnings = []) {
   const start = `bridges.${bridge.name} receives nothing, because `;
   const warning = ['ok', 'partial'].includes(bridge.status) && warnings.find(text => text.startsWith(start));
-  return warning ? {
+  if (!warning) {
+    return bridge;
+  }
+  const title = 'No device can publish';
+  const detail = warning.slice(start.length).split(';')[0];
+  const advice = 'Add a user and a publish rule under Configuration, Listener';
+  return {
     ...bridge,
     status: 'partial',
-    since: null,
-    status_reason: [`No device can publish, because ${warning.slice(start.length).split(';')[0]}`, bridge.status_reason].filter(text => text).join('. '),
-    advice: 'Add a user and a publish rule under Configuration, Listener',
-  } : bridge;
+    status_reason: [`${title}, because ${detail}`, bridge.status_reason].filter(text => text).join('. '),
+    findings: [{kind: 'no_device_access', status: 'partial', title, detail, advice}, ...bridge.findings],
+  };
 }
 
 /** @param {string[]} names */

@@ -6,11 +6,11 @@ export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_
 /** A setting, a publisher or an operator has asked for these. */
 const INTENDED_REASONS = ['expired', 'purged', 'orphaned', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed'];
 
-/** @typedef {{name: string, drop: number, drop_by_reason: Record<string, number>}} Bridge */
+/** @typedef {{name: string, drop: number, drop_by_reason: Record<string, number>, evicted_dead_letters: number}} Bridge */
 /** @typedef {{bridges?: Record<string, {queue?: {dead_letter_bytes?: string | number}}>}} Configuration */
 
 /**
- * `dropped` are the messages that did not become dead letters, and `lost` are those of them that nobody asked to drop.
+ * `dropped` are the messages that did not become dead letters or were evicted from them, and `lost` are those of them that nobody asked to drop.
  *
  * @param {Bridge} bridge
  * @param {?Configuration} active
@@ -20,6 +20,6 @@ export function dropsOf(bridge, active) {
   const sum = (/** @type {string[]} */ reasons) => reasons.reduce((all, reason) => all + (bridge.drop_by_reason[reason] ?? 0), 0);
   const keepsNone = parseFloat(String(active?.bridges?.[bridge.name]?.queue?.dead_letter_bytes)) === 0;
   const deadLettered = keepsNone ? 0 : sum(DEAD_LETTER_REASONS);
-  const dropped = bridge.drop - deadLettered;
+  const dropped = bridge.drop - deadLettered + (keepsNone ? 0 : bridge.evicted_dead_letters);
   return {deadLettered, dropped, lost: dropped - sum(INTENDED_REASONS)};
 }

@@ -27,14 +27,23 @@ export function Troubles({concerns, warnings = []}) {
 
 /** @param linked whether to lead to its page */
 export function Trouble({concern, linked}) {
-  const {names, place, what, todo} = concern;
+  const {names, place, what, todo, findings = []} = concern;
   const told = facts(concern);
+  const links = linked && html`
+    ${names.slice(0, MOST_NAMES).map(name => html`<a key=${name} href=${place(name)}>${place === addressOf.queue && 'queue '}${name}</a> `)}
+    ${names.length > MOST_NAMES && html`<span>and ${names.length - MOST_NAMES} more </span>`}`;
   return html`
-    <p>
-      ${linked && names.slice(0, MOST_NAMES).map(name => html`<a key=${name} href=${place(name)}>${place === addressOf.queue && 'queue '}${name}</a> `)}
-      ${linked && names.length > MOST_NAMES && html`<span>and ${names.length - MOST_NAMES} more </span>`}
-      <b>${what}</b>${told && `: ${told}`}.
-    </p>
+    ${findings.length === 0 ? html`<p>${links}<b>${what}</b>${told && `: ${told}`}.</p>` : html`
+      ${findings.map((finding, index) => html`<${Finding} key=${index} finding=${finding}>${index === 0 && links}<//>`)}
+      ${told && html`<p class="facts">${told[0].toUpperCase()}${told.slice(1)}.</p>`}`}
     ${todo && html`<p class="todo">${todo}.</p>`}
     ${concern.reconnecting && html`<${Retry} names=${names} at=${concern.nextAttempt} />`}`;
+}
+
+function Finding({finding: {tone, title, since, detail, advice}, children}) {
+  return html`
+    <div class=${`finding ${tone ?? ''}`}>
+      <p>${children}<b>${title}</b>${since && ` ${facts({since})}`}${detail && `: ${detail}`}.</p>
+      ${advice && html`<p class="todo">${advice}.</p>`}
+    </div>`;
 }

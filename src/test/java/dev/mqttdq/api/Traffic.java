@@ -54,6 +54,13 @@ enum Traffic {
                     .losing(DropReason.OVERFLOW, 2_800)
                     .build(),
             bridge("plant-south").local(Local.OPENING, null).build())),
+    FINDINGS(step -> List.of(
+            severalProblems("to-cloud"),
+            flowing("plant-south", step, 320, 500)
+                    .dropped(Map.of(DropReason.INVALID_TOPIC, 500L))
+                    .deadLetters(59, "stray: invalid_topic")
+                    .evictedDeadLetters(441)
+                    .build())),
     REFUSED(step -> List.of(
             collecting("plant-south", step, 85, "connection refused with 135 (not authorized)"),
             refusing("to-cloud", step),
@@ -139,6 +146,21 @@ enum Traffic {
                 .buffer(bufferRow(1, true, false, 212, 480_000, GB, 900_000, null))
                 .connected(0, 3)
                 .connector(connectorRow(1, Status.CONNECTED, 0, 1, 0, problem))
+                .build();
+    }
+
+    /** A loss, then an outage, and then a disconnected source. */
+    private static BridgeSnapshot severalProblems(String name) {
+        return bridge(name)
+                .outlook(NOW.minusSeconds(240), null, null, 40 * GB)
+                .counters(3_002, 402, 400, 2)
+                .dropped(Map.of(DropReason.TOO_LARGE, 2L))
+                .losing(DropReason.TOO_LARGE, 0.2)
+                .findingSince("dropping", NOW.minusSeconds(540))
+                .local(Local.DISCONNECTED, "connection refused: localhost:1883")
+                .findingSince("local_disconnected", NOW.minusSeconds(120))
+                .buffer(partition(0, 2_600, null))
+                .disconnected("connection failed: Connection refused")
                 .build();
     }
 

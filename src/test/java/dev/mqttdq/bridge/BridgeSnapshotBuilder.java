@@ -49,6 +49,8 @@ public final class BridgeSnapshotBuilder {
     private @Nullable Instant fullAt;
     private @Nullable Instant drainedAt;
     private long freeBytes;
+    private long evictedDeadLetters;
+    private final Map<String, Instant> findingStarts = new HashMap<>();
 
     private static final JsonMapper ROWS = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -107,6 +109,17 @@ public final class BridgeSnapshotBuilder {
     public BridgeSnapshotBuilder deadLetters(long count, String last) {
         deadLetters = count;
         lastDeadLetter = last;
+        return this;
+    }
+
+    public BridgeSnapshotBuilder evictedDeadLetters(long count) {
+        evictedDeadLetters = count;
+        return this;
+    }
+
+    /** The other findings begin with the {@link #outlook}. */
+    public BridgeSnapshotBuilder findingSince(String kind, Instant start) {
+        findingStarts.put(kind, start);
         return this;
     }
 
@@ -209,6 +222,13 @@ public final class BridgeSnapshotBuilder {
     }
 
     public BridgeSnapshot build() {
+        if (since != null) {
+            snapshot().findings().forEach(finding -> findingStarts.putIfAbsent(finding.kind(), since));
+        }
+        return snapshot();
+    }
+
+    private BridgeSnapshot snapshot() {
         return new BridgeSnapshot(
                 name,
                 source,
@@ -218,8 +238,8 @@ public final class BridgeSnapshotBuilder {
                 new MessageCounts(counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0),
                 buffers,
                 connectors,
-                new LossReport(deadLetters, lastDeadLetter, losing, false),
-                new BacklogForecast(since, fullAt, drainedAt, freeBytes, Map.of()),
+                new LossReport(deadLetters, lastDeadLetter, losing, false, false, evictedDeadLetters),
+                new BacklogForecast(since, fullAt, drainedAt, freeBytes, findingStarts),
                 local,
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),
