@@ -1,7 +1,6 @@
-package dev.mqttdq.config.reload;
+package dev.mqttdq.config.source;
 
 import dev.mqttdq.config.InvalidConfigurationException;
-import dev.mqttdq.config.source.ConfigFileFormats;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
