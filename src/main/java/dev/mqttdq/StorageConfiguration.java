@@ -1,13 +1,17 @@
 package dev.mqttdq;
 
 import dev.mqttdq.config.reload.MqttDqProperties;
+import dev.mqttdq.file.LastWrite;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.DiskEngine;
 import dev.mqttdq.store.disk.layout.MigrationMarker;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
+import dev.mqttdq.version.BuildInfo;
+import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -34,10 +38,19 @@ class StorageConfiguration {
     }
 
     @Bean
-    MessageClock messageClock(Catalog catalog, LongSupplier nanoTime) {
-        return catalog.isShared()
-                ? new MessageClock(InstantSource.system())
-                : new MessageClock(InstantSource.system(), nanoTime, catalog);
+    MessageClock messageClock(Catalog catalog, LongSupplier nanoTime, MqttDqProperties properties) {
+        if (catalog.isShared()) {
+            return new MessageClock(InstantSource.system());
+        }
+        List<Path> directories = properties.current().bridges().values().stream()
+                .map(bridge -> bridge.queue().baseDir().resolve(bridge.name()))
+                .toList();
+        return new MessageClock(
+                InstantSource.system(),
+                nanoTime,
+                catalog,
+                BuildInfo.TIME,
+                limit -> LastWrite.before(limit, directories));
     }
 
     @Bean

@@ -1,6 +1,5 @@
 package dev.mqttdq.message;
 
-import java.time.Instant;
 import java.time.InstantSource;
 
 /**
@@ -15,8 +14,14 @@ public interface AgeClock extends InstantSource {
     /** The time of the stamp if the system clock was right when its run ended. Never after {@link #corrected}. */
     long presumed(long stamp);
 
-    /** The stamp by the system clock. Only a step or a setback of that clock changes the result. */
-    Instant toWallTime(long stamp);
+    /**
+     * The system time at which the stamp was made, in epoch milliseconds. It changes only if that clock turns out to
+     * have been wrong then.
+     */
+    long originalTime(long stamp);
+
+    /** Whether the system clock is before the build date or a time that it has had, and has not been set since. */
+    boolean isBehind();
 
     /** Any other clock has no corrections. */
     static long corrected(InstantSource clock, long stamp) {
@@ -27,9 +32,11 @@ public interface AgeClock extends InstantSource {
         return clock instanceof AgeClock correcting ? correcting.presumed(stamp) : stamp;
     }
 
-    static long toWallMillis(InstantSource clock, long stamp) {
-        return clock instanceof AgeClock correcting
-                ? correcting.toWallTime(stamp).toEpochMilli()
-                : stamp;
+    static long originalTime(InstantSource clock, long stamp) {
+        return clock instanceof AgeClock correcting ? correcting.originalTime(stamp) : stamp;
+    }
+
+    static boolean isBehind(InstantSource clock) {
+        return clock instanceof AgeClock correcting && correcting.isBehind();
     }
 }

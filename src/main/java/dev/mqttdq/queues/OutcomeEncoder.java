@@ -103,6 +103,6 @@ final class OutcomeEncoder {
     }
 
     private String wallTime(long stamp) {
-        return Instant.ofEpochMilli(AgeClock.toWallMillis(clock, stamp)).toString();
+        return Instant.ofEpochMilli(AgeClock.originalTime(clock, stamp)).toString();
     }
 }

@@ -86,6 +86,9 @@ final class ScriptedSite implements AutoCloseable {
 
     private final Instant buildTime = scheduler.clock().instant();
     private @Nullable MessageClock messageClock;
+    /** Stands in for the file times, which follow the real clock: the system time of the last crash. */
+    private long lastWriteMillis;
+
     private int starts;
     private int crashes;
     private boolean diskExhausted;
@@ -132,8 +135,16 @@ final class ScriptedSite implements AutoCloseable {
         Engine engine = disk.engine(configuration, scheduler.clock());
         InstantSource clock = scheduler.clock();
         if (systemClock != null) {
-            messageClock = new MessageClock(systemClock, scheduler::nanoTime, engine.catalog(), buildTime);
+            messageClock = new MessageClock(
+                    systemClock,
+                    scheduler::nanoTime,
+                    engine.catalog(),
+                    buildTime,
+                    limit -> lastWriteMillis < limit ? lastWriteMillis : 0);
             clock = messageClock;
+            MessageClock started = messageClock;
+            // Closing only saves it, as the first periodic poll of the service does.
+            scheduler.after(Duration.ofSeconds(1), started::close);
         }
         bridges = ScriptedBridges.start(
                 active, engine, process, scheduler, context, clock, systemClock == null ? clock : systemClock);
@@ -280,6 +291,7 @@ final class ScriptedSite implements AutoCloseable {
     void crash() throws IOException {
         Path files = data();
         crashes++;
+        lastWriteMillis = systemClock == null ? 0 : systemClock.millis();
         FileSystemUtils.copyRecursively(files, data());
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.REFUSING));
         stop();

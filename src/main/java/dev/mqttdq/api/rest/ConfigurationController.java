@@ -351,7 +351,7 @@ class ConfigurationController {
         try {
             ArrivalField arrival =
                     new ArrivalField(field, ArrivalField.Format.of(format), wrap.isEmpty() ? null : wrap);
-            long now = AgeClock.toWallMillis(clock, clock.millis());
+            long now = AgeClock.originalTime(clock, clock.millis());
             byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), now);
             String shown = result == null ? payload : new String(result, StandardCharsets.UTF_8);
             return PluginApi.json(new PayloadPreview(shown, result == null));

@@ -32,7 +32,7 @@ public record ConnectorContext(
 
     /** When a message first reached the bridge, by the system clock. A resend or a restart does not change it. */
     public long arrivalMillis(StoredMessage stored) {
-        return AgeClock.toWallMillis(runtime.messageClock(), Append.originalArrival(stored));
+        return AgeClock.originalTime(runtime.messageClock(), Append.originalArrival(stored));
     }
 
     /** A message of the feed as it is forwarded, before the remote's limits apply. */

@@ -40,6 +40,16 @@ final class ClockSetbacks {
         return oldest;
     }
 
+    /** Follows the clock when it skips an {@linkplain ClockOverlaps overlap}. */
+    void renumber(long skipMillis) {
+        open.replaceAll(each -> new Setback(each.firstStamp + skipMillis, each.offset + skipMillis));
+    }
+
+    /** A copy, oldest first. */
+    List<Setback> all() {
+        return List.copyOf(open);
+    }
+
     Setback latest() {
         return open.get(open.size() - 1);
     }

@@ -3,16 +3,19 @@ package dev.mqttdq.store.catalog;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.catalog.ClockOverlaps.Overlap;
 import dev.mqttdq.store.catalog.ClockSetbacks.Setback;
 import dev.mqttdq.version.BuildInfo;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +30,8 @@ import org.springframework.scheduling.annotation.Scheduled;
  *       presumed age of the messages of earlier runs.
  *   <li>A wall clock before the build's date or the last known time is suspect. A downtime in which it catches up does
  *       not count for the messages that it has stamped.
+ *   <li>A stamp that was made under a right wall clock keeps its {@linkplain #originalTime time}, whatever later runs
+ *       start with.
  * </ul>
  */
 public final class MessageClock implements AgeClock, AutoCloseable {
@@ -34,9 +39,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(MessageClock.class);
 
     private static final String KEY = "clock.properties";
-    private static final int VERSION = 3;
+    private static final int VERSION = 4;
 
-    /** Earlier releases can read a file that needs no newer key. */
+    // Earlier releases can read a file that needs no newer key.
+    private static final int VERSION_WITHOUT_OVERLAPS = 3;
     private static final int VERSION_WITHOUT_CORRECTIONS = 1;
 
     /** Smaller differences between the two clocks are measurement noise. */
@@ -46,6 +52,9 @@ public final class MessageClock implements AgeClock, AutoCloseable {
 
     /** Each save writes about 50 KB to the device. */
     private static final long SAVE_INTERVAL_MILLIS = Duration.ofHours(1).toMillis();
+
+    /** A power failure can undo the last updates of a file's time, although its data is durable. */
+    private static final long FILE_TIME_MARGIN_MILLIS = Duration.ofMinutes(1).toMillis();
 
     private final InstantSource messageClock;
     private final LongSupplier nanoTime;
@@ -59,8 +68,14 @@ public final class MessageClock implements AgeClock, AutoCloseable {
 
     private final ClockSetbacks setbacks;
 
+    /** Changes only in the constructor. */
+    private ClockOverlaps overlaps = ClockOverlaps.NONE;
+
     /** Whether the wall clock of this run is before the build's date, or began before the end of the previous run. */
     private boolean behind;
+
+    /** Like {@link #behind}, but also by weaker evidence, which must change no age. */
+    private volatile boolean seemsBehind;
 
     private long saveAt;
 
@@ -69,14 +84,33 @@ public final class MessageClock implements AgeClock, AutoCloseable {
      * @param offset this clock minus wall clock
      * @param corrections lead to the presumed time of a stamp
      * @param downtimes the part of the corrections that does not come from steps
+     * @param setbacks a copy of the open ones, for readers without the lock
      */
-    private record Alignment(long skew, long offset, StampCorrections corrections, StampCorrections downtimes) {}
+    private record Alignment(
+            long skew, long offset, StampCorrections corrections, StampCorrections downtimes, List<Setback> setbacks) {
 
-    public MessageClock(InstantSource messageClock, LongSupplier nanoTime, Catalog catalog) {
-        this(messageClock, nanoTime, catalog, BuildInfo.TIME);
+        /** The offset before the first open setback that followed a stamp, or else the present one. */
+        long offsetAt(long stamp) {
+            for (Setback setback : setbacks) {
+                if (stamp < setback.firstStamp()) {
+                    return setback.offset();
+                }
+            }
+            return offset;
+        }
     }
 
-    public MessageClock(InstantSource messageClock, LongSupplier nanoTime, Catalog catalog, Instant buildTime) {
+    public MessageClock(InstantSource messageClock, LongSupplier nanoTime, Catalog catalog) {
+        this(messageClock, nanoTime, catalog, BuildInfo.TIME, limit -> 0);
+    }
+
+    /** @param lastWrite gives the wall time of the newest write to the store before a limit; 0 if there is none */
+    public MessageClock(
+            InstantSource messageClock,
+            LongSupplier nanoTime,
+            Catalog catalog,
+            Instant buildTime,
+            LongUnaryOperator lastWrite) {
         this.messageClock = messageClock;
         this.nanoTime = nanoTime;
         this.catalog = catalog;
@@ -88,7 +122,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         // Version 2 does not tell steps from downtimes.
         StampCorrections downtimes =
                 value(catalog, stored, "downtimes", corrections.onlyForward().format(), StampCorrections::parse);
-        alignment = new Alignment(measureSkew(), offset, corrections, downtimes);
+        overlaps = value(catalog, stored, "overlaps", "", ClockOverlaps::parse);
+        alignment = align(measureSkew(), offset, corrections, downtimes);
 
         long wall = messageClock.millis();
         boolean hadSetbacks = false;
@@ -104,16 +139,53 @@ public final class MessageClock implements AgeClock, AutoCloseable {
             alignment = resume(alignment, reached, wall, wasWrong);
         } else if (behind) {
             setbacks.add(wall + offset, offset);
+            alignment = align(alignment.skew(), offset, corrections, downtimes);
         }
         firstStamp = wall + alignment.offset();
+        boolean overlapped =
+                stored.containsKey("reached") && skipOverlap(number(catalog, stored, "reached"), offset, lastWrite);
+        boolean beforeSetback = setbacks.all().stream()
+                .anyMatch(setback -> wall + STEP_MILLIS < setback.firstStamp() - setback.offset());
+        seemsBehind = behind || overlapped || beforeSetback;
         if (behind) {
             log.warn(
                     "The system clock ({}) is behind the build date or the previous run; the downtime does not count towards message age",
                     Instant.ofEpochMilli(wall));
         }
-        if (behind || hadSetbacks) {
+        if (behind || hadSetbacks || overlapped) {
             save();
+            // The first poll saves again. Otherwise the next run could begin with the same stamp as this one.
+            saveAt = 0;
         }
+    }
+
+    private Alignment align(long skew, long offset, StampCorrections corrections, StampCorrections downtimes) {
+        return new Alignment(skew, offset, corrections, downtimes, setbacks.all());
+    }
+
+    /**
+     * Continues after the stamps that the previous run made since its last save, if this run would repeat them.
+     *
+     * @return whether it skipped any
+     */
+    private boolean skipOverlap(long reached, long previousOffset, LongUnaryOperator lastWrite) {
+        long nextSave = reached + SAVE_INTERVAL_MILLIS + FILE_TIME_MARGIN_MILLIS;
+        long writtenAt = firstStamp < nextSave ? lastWrite.applyAsLong(nextSave - previousOffset) : 0;
+        long lastStamp = writtenAt + previousOffset;
+        if (writtenAt == 0 || lastStamp < firstStamp) {
+            return false;
+        }
+        long skip = lastStamp + FILE_TIME_MARGIN_MILLIS - firstStamp;
+        overlaps = overlaps.plus(firstStamp, firstStamp + skip);
+        firstStamp += skip;
+        setbacks.renumber(skip);
+        Alignment before = alignment;
+        alignment = align(
+                before.skew(),
+                before.offset() + skip,
+                before.corrections().renumbered(skip),
+                before.downtimes().renumbered(skip));
+        return true;
     }
 
     /** Decides how much of the time since the previous run counts as age. */
@@ -126,12 +198,12 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         Setback recovered = behind ? null : setbacks.recover(withoutDowntime - STEP_MILLIS);
         if (recovered == null) {
             long offset = behind || wasWrong ? withoutDowntime : Math.max(previous.offset(), withoutDowntime);
-            return new Alignment(previous.skew(), offset, previous.corrections(), previous.downtimes());
+            return align(previous.skew(), offset, previous.corrections(), previous.downtimes());
         }
         log.info(
                 "The system clock was wrong in the previous run; the downtime does not count towards the age of its messages");
         long now = Math.max(reached, wall + recovered.offset());
-        return new Alignment(
+        return align(
                 previous.skew(),
                 now - wall,
                 previous.corrections().withoutDowntime(recovered.firstStamp(), reached, now),
@@ -145,7 +217,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         catalog = null;
         buildMillis = 0;
         setbacks = new ClockSetbacks();
-        alignment = new Alignment(0, 0, StampCorrections.NONE, StampCorrections.NONE);
+        alignment = align(0, 0, StampCorrections.NONE, StampCorrections.NONE);
     }
 
     /** An unreadable file must not stop all bridges. */
@@ -204,12 +276,14 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     public long corrected(long stamp) {
         Alignment current = alignment;
         // A step back shows that the downtime before this run may have been counted too long.
-        return Math.max(current.downtimes().apply(stamp), current.corrections().apply(stamp));
+        long renumbered = overlaps.renumbered(stamp);
+        return Math.max(
+                current.downtimes().apply(renumbered), current.corrections().apply(renumbered));
     }
 
     @Override
     public long presumed(long stamp) {
-        return alignment.corrections().apply(stamp);
+        return alignment.corrections().apply(overlaps.renumbered(stamp));
     }
 
     /** Converts a stored message for a store that uses the plain wall clock. It keeps its proven age. */
@@ -218,16 +292,50 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         return corrected.withArrival(corrected.arrivedAtMillis() - alignment.offset());
     }
 
-    @Override
+    /** The stamp by the present system clock. Only a step or a setback of that clock changes the result. */
     public Instant toWallTime(long stamp) {
         Alignment current = alignment;
-        return Instant.ofEpochMilli(current.corrections().apply(stamp) - current.offset());
+        return Instant.ofEpochMilli(withCorrectionsOfItsRun(stamp, current) - current.offset());
     }
 
-    /** Reverses {@link #toWallTime}. */
+    @Override
+    public long originalTime(long stamp) {
+        Alignment current = alignment;
+        long offset = current.offsetAt(overlaps.renumbered(overlaps.beforeOverlap(stamp)));
+        return withCorrectionsOfItsRun(stamp, current) - offset;
+    }
+
+    private long withCorrectionsOfItsRun(long stamp, Alignment current) {
+        long earlier = overlaps.beforeOverlap(stamp);
+        return current.corrections().apply(overlaps.renumbered(earlier)) + (stamp - earlier);
+    }
+
+    @Override
+    public boolean isBehind() {
+        return seemsBehind;
+    }
+
+    /** Reverses {@link #toWallTime}. Of two runs that had this time, the later one is chosen. */
     public long toStamp(Instant wallTime) {
         Alignment current = alignment;
-        return current.corrections().firstStampAt(Math.addExact(wallTime.toEpochMilli(), current.offset()));
+        long time = Math.addExact(wallTime.toEpochMilli(), current.offset());
+        long reach = current.corrections().reach() + overlaps.length();
+        long low = Math.subtractExact(time, reach);
+        long high = Math.addExact(time, reach);
+        for (Overlap overlap : overlaps.all()) {
+            if (withCorrectionsOfItsRun(overlap.to(), current) <= time) {
+                low = Math.max(low, overlap.to());
+            }
+        }
+        while (low < high) {
+            long middle = low + (high - low) / 2;
+            if (withCorrectionsOfItsRun(middle, current) >= time) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
     }
 
     private synchronized void realign() {
@@ -236,7 +344,9 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         long step = skew - before.skew();
         if (Math.abs(step) >= STEP_MILLIS / 2) {
             long offset = before.offset() - step;
-            alignment = new Alignment(skew, offset, correctionsAfterStep(before, offset), before.downtimes());
+            StampCorrections corrections = correctionsAfterStep(before, offset);
+            alignment = align(skew, offset, corrections, before.downtimes());
+            seemsBehind = behind;
             log.warn(
                     "The system clock stepped by {} s; the step counts only towards the Message Expiry of messages from before the start",
                     step / 1000);
@@ -305,6 +415,11 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         int version = VERSION_WITHOUT_CORRECTIONS;
         if (!lists.values().stream().allMatch(String::isEmpty)) {
             lists.forEach(state::setProperty);
+            version = VERSION_WITHOUT_OVERLAPS;
+        }
+        if (!overlaps.all().isEmpty()) {
+            lists.forEach(state::setProperty);
+            state.setProperty("overlaps", overlaps.format());
             version = VERSION;
         }
         saveAt = now + SAVE_INTERVAL_MILLIS;

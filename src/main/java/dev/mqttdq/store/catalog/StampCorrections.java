@@ -29,20 +29,16 @@ record StampCorrections(List<Shift> shifts) {
         return corrected;
     }
 
-    /** The lowest stamp that is corrected to this time or a later one. */
-    long firstStampAt(long time) {
-        long reach = shifts.stream().mapToLong(shift -> Math.abs(shift.millis)).sum();
-        long low = Math.subtractExact(time, reach);
-        long high = Math.addExact(time, reach);
-        while (low < high) {
-            long middle = low + (high - low) / 2;
-            if (apply(middle) >= time) {
-                high = middle;
-            } else {
-                low = middle + 1;
-            }
-        }
-        return low;
+    /** No stamp is moved further than this. */
+    long reach() {
+        return shifts.stream().mapToLong(shift -> Math.abs(shift.millis)).sum();
+    }
+
+    /** The same corrections for stamps that are this much higher. */
+    StampCorrections renumbered(long skipMillis) {
+        return new StampCorrections(shifts.stream()
+                .map(shift -> new Shift(shift.before + skipMillis, shift.millis))
+                .toList());
     }
 
     StampCorrections plus(long before, long millis) {

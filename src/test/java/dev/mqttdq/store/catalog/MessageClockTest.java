@@ -37,7 +37,8 @@ class MessageClockTest {
                 () -> Instant.ofEpochMilli(trueTime() + error.get()),
                 () -> elapsed.get() * 1_000_000,
                 new DiskCatalog(directory),
-                Instant.ofEpochMilli(BUILD));
+                Instant.ofEpochMilli(BUILD),
+                limit -> 0);
     }
 
     @Test
@@ -148,6 +149,18 @@ class MessageClockTest {
         try (MessageClock clock = start()) {
             return clock.millis() - clock.corrected(stamp);
         }
+    }
+
+    @Test
+    void readsVersion4() throws IOException {
+        Files.copy(Path.of("src/test/upgrade/clock-4.properties"), directory.resolve("clock.properties"));
+
+        MessageClock clock = start();
+
+        // Both were made at the same wall time: the first under a right clock, and the second under one that was
+        // stepped forward by two hours afterwards.
+        assertThat(clock.originalTime(1_799_980_600_000L)).isEqualTo(1_799_980_600_000L);
+        assertThat(clock.originalTime(1_799_982_460_000L)).isEqualTo(1_799_987_800_000L);
     }
 
     @Test

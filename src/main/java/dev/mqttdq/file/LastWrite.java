@@ -1,0 +1,42 @@
+package dev.mqttdq.file;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Finds when bridges last wrote to disk, from the modification times of the files in their directories. */
+public final class LastWrite {
+
+    /** A bridge's directory, a partition, and its files. */
+    private static final int DEPTH = 2;
+
+    /** A hung volume must not keep the other bridges from starting. */
+    private static final long TIMEOUT_SECONDS = 5;
+
+    private LastWrite() {}
+
+    /** The newest modification time before a limit, in epoch milliseconds; 0 if no readable file has one. */
+    public static long before(long limitMillis, List<Path> directories) {
+        List<CompletableFuture<Long>> searches = directories.stream()
+                .map(Path::toFile)
+                .map(directory -> CompletableFuture.supplyAsync(() -> newest(directory, limitMillis, DEPTH))
+                        .completeOnTimeout(0L, TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                .toList();
+        return searches.stream().mapToLong(CompletableFuture::join).max().orElse(0);
+    }
+
+    private static long newest(File file, long limitMillis, int depth) {
+        File[] children = depth == 0 ? null : file.listFiles();
+        if (children == null) {
+            long modified = file.lastModified();
+            return modified < limitMillis ? modified : 0;
+        }
+        long newest = 0;
+        for (File child : children) {
+            newest = Math.max(newest, newest(child, limitMillis, depth - 1));
+        }
+        return newest;
+    }
+}
