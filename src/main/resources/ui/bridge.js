@@ -126,7 +126,7 @@ function Counters({bridge, direct, active}) {
   const evicting = bridge.dropping_dead_letters;
   const figures = [
     ['Accepted', count(bridge.enqueue)],
-    ['Published', count(bridge.publish)],
+    ['Published', count(bridge.publish), false, bridge.no_subscribers > 0 && `${count(bridge.no_subscribers)} without a subscriber`, bridge.no_subscribers > 0],
     ['Dropped', count(dropped), lost > 0, dropped > lost && `${count(dropped - lost)} on purpose`],
     ['Dead letters', count(bridge.dead_letters), evicting,
       evicting ? 'the oldest were dropped' : deadLettered > 0 && `${count(deadLettered)} since start`, bridge.dead_letters > 0],

@@ -148,7 +148,11 @@ final class Bridge implements RunningUnit {
                 name,
                 subscription,
                 unbatcher == null
-                        ? InboundFlow.Target.of(partitions.present(), this::streamOf, enqueued)
+                        ? InboundFlow.Target.of(
+                                partitions.present(),
+                                this::streamOf,
+                                () -> currentSettings.needsDistinctTimes(),
+                                enqueued)
                         : unbatcher.intake(),
                 new InboundFlow.Context(context.flows(), context.sessions(), runtime),
                 counters.source());
@@ -409,6 +413,8 @@ final class Bridge implements RunningUnit {
         if (error != null) {
             counters.taskFailed(error);
         }
+        boolean connected = pool.stream().anyMatch(ConnectorSnapshot::connected);
+        counters.sample(now, connected && !paused, connectors.flow(), AgeClock.isBehind(context.messageClock()));
         return counters.snapshot(
                         now,
                         paused,

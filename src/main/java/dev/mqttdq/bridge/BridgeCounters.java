@@ -10,6 +10,7 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.Losses;
 import dev.mqttdq.bridge.status.MessageCounts;
+import dev.mqttdq.bridge.status.PublishRateWatch;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -17,10 +18,12 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
@@ -67,6 +70,7 @@ final class BridgeCounters {
     private final ConcurrentMap<String, Long> retries = new ConcurrentHashMap<>();
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder exhaustedByCloses = new LongAdder();
+    private final LongAdder noSubscribers = new LongAdder();
     private final DeliveryTap tap = new DeliveryTap();
     private final AtomicReference<BatchStats> batches = new AtomicReference<>(BatchStats.NONE);
     private final LongSupplier nanoTime;
@@ -74,6 +78,7 @@ final class BridgeCounters {
     private final SourceMonitor source;
     private final BatchWatch batchWatch;
     private final ArrivalFieldWatch arrivalFields;
+    private final PublishRateWatch publishRate;
     private final RetainedOrder retainedOrder = new RetainedOrder();
     private final Timer enqueue;
     private final Timer publish;
@@ -85,6 +90,7 @@ final class BridgeCounters {
         source = new SourceMonitor(bridge, nanoTime);
         batchWatch = new BatchWatch(bridge, source.registry());
         arrivalFields = new ArrivalFieldWatch(source.registry(), nanoTime);
+        publishRate = new PublishRateWatch(source.registry(), nanoTime);
         enqueue = timer("mqtt_dq_enqueue_latency", "Latency from receiving a message to storing it", bridge);
         publish = timer("mqtt_dq_publish_latency", "Latency from publishing a message to its acknowledgement", bridge);
     }
@@ -115,6 +121,7 @@ final class BridgeCounters {
         source.registry().clear(WarningKind.TASK_FAILED);
         batchWatch.reset();
         arrivalFields.reset();
+        publishRate.reset();
     }
 
     /** The settings that are read for each message have changed. */
@@ -122,6 +129,23 @@ final class BridgeCounters {
         if (!Objects.equals(before.arrival(), next.arrival())) {
             arrivalFields.reset();
         }
+        if (before.maxPublishRate() != next.maxPublishRate()) {
+            publishRate.reset();
+        }
+    }
+
+    /**
+     * Updates the warnings that follow from the bridge's state rather than from an event. Call it periodically.
+     *
+     * @param sending whether the bridge is connected to the remote, and not paused
+     */
+    void sample(BridgeSettings settings, boolean sending, FlowStats flow, boolean clockIsBehind) {
+        arrivalFields.sampleClock(clockIsBehind && (settings.arrivalField() != null || settings.arrivalProperty()));
+        publishRate.sampleOutage(settings, sending ? 0 : queued());
+        long packets = settings.batch().isEnabled() ? batches.get().sent() : queue.publish();
+        // A full queue no longer grows, but its overflow does.
+        long excess = queued() + queue.drop(DropReason.OVERFLOW);
+        publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);
     }
 
     DeliveryTap tap() {
@@ -158,13 +182,14 @@ final class BridgeCounters {
     }
 
     private void countArrivalField(ApplicationMessage message, boolean added, BridgeSettings settings) {
-        if (message.payload().length == 0 || TestMessage.isAny(message.payload()) || settings.arrivalField() == null) {
+        ArrivalField field = settings.arrival();
+        if (field == null || message.payload().length == 0 || TestMessage.isAny(message.payload())) {
             return;
         }
         if (added) {
             arrivalFields.added();
         } else {
-            arrivalFields.skipped(settings.arrivalWrap() != null);
+            arrivalFields.skipped(field, message.payload());
         }
     }
 
@@ -185,6 +210,7 @@ final class BridgeCounters {
                 links,
                 bytesSent,
                 exhaustedByCloses,
+                noSubscribers,
                 gate,
                 this::batches,
                 systemClock,
@@ -237,7 +263,8 @@ final class BridgeCounters {
                         queue.drop(),
                         DropReason.ofBridges().stream().collect(Collectors.toMap(DropReason::label, queue::drop)),
                         retries,
-                        arrivalFields.skippedTotal()),
+                        arrivalFields.skippedTotal(),
+                        noSubscribers.sum()),
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),

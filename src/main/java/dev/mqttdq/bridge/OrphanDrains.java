@@ -166,7 +166,7 @@ final class OrphanDrains {
                         name + "-orphan",
                         session,
                         unbatcher == null
-                                ? InboundFlow.Target.of(partitions, streams::get, enqueued)
+                                ? InboundFlow.Target.of(partitions, streams::get, () -> false, enqueued)
                                 : unbatcher.intake(),
                         new InboundFlow.Context(context.flows(), context.sessions(), runtime));
             } catch (RuntimeException e) {

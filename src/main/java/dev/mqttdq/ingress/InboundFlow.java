@@ -11,6 +11,7 @@ import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.dsl.context.IntegrationFlowContext.IntegrationFlowRegistration;
@@ -53,12 +54,13 @@ public final class InboundFlow {
      */
     public record Target(List<PartitionChannel> channels, EnqueueCounter enqueued, long maxPendingBytes) {
 
-        /** Partitions that are selected by topic, each with its {@linkplain PartitionChannel#of stream ID}. */
+        /** Partitions that are selected by topic, as in {@link PartitionChannel#of}. */
         public static Target of(
                 List<? extends PartitionQueue> partitions,
                 IntFunction<@Nullable String> streams,
+                BooleanSupplier distinctTimes,
                 EnqueueCounter enqueued) {
-            return new Target(PartitionChannel.of(partitions, streams), enqueued, Long.MAX_VALUE);
+            return new Target(PartitionChannel.of(partitions, streams, distinctTimes), enqueued, Long.MAX_VALUE);
         }
     }
 

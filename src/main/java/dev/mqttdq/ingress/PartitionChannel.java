@@ -8,8 +8,10 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StreamKeys;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.channel.AbstractMessageChannel;
@@ -53,20 +55,31 @@ public final class PartitionChannel extends AbstractMessageChannel {
      * Creates a channel for each partition, in the same order.
      *
      * @param streams gives the {@linkplain StreamKeys stream ID} of a partition; null without batching
+     * @param distinctTimes whether each message of a topic now needs its own millisecond
      */
     public static List<PartitionChannel> of(
-            List<? extends PartitionQueue> partitions, IntFunction<@Nullable String> streams) {
+            List<? extends PartitionQueue> partitions,
+            IntFunction<@Nullable String> streams,
+            BooleanSupplier distinctTimes) {
+        DistinctTimes times = new DistinctTimes();
+        UnaryOperator<ApplicationMessage> stamp =
+                message -> distinctTimes.getAsBoolean() ? times.stamp(message) : message;
         return IntStream.range(0, partitions.size())
                 .mapToObj(index -> new PartitionChannel(
                         index,
                         partitions.size(),
-                        arrivals -> append(arrivals, partitions.get(index), streams.apply(index))))
+                        arrivals -> append(arrivals, partitions.get(index), streams.apply(index), stamp)))
                 .toList();
     }
 
-    private static void append(List<Arrival> arrivals, PartitionQueue queue, @Nullable String stream) {
+    private static void append(
+            List<Arrival> arrivals,
+            PartitionQueue queue,
+            @Nullable String stream,
+            UnaryOperator<ApplicationMessage> stamp) {
         queue.append(arrivals.stream()
-                .map(arrival -> new Append(arrival.message(), StreamKeys.withStream(arrival.key(), stream), arrival))
+                .map(arrival -> new Append(
+                        stamp.apply(arrival.message()), StreamKeys.withStream(arrival.key(), stream), arrival))
                 .toList());
     }
 

@@ -60,6 +60,10 @@ public record ArrivalField(
                     .orElseThrow(() -> new IllegalArgumentException("arrival_format must be iso8601, unix_ms or unix"));
         }
 
+        boolean hasType(JsonToken value) {
+            return this == ISO8601 ? value == JsonToken.VALUE_STRING : value.isNumeric();
+        }
+
         String toJson(long epochMillis) {
             return switch (this) {
                 case ISO8601 -> '"' + WITH_MILLISECONDS.format(Instant.ofEpochMilli(epochMillis)) + '"';
@@ -73,12 +77,14 @@ public record ArrivalField(
         OBJECT,
         EMPTY_OBJECT,
         OBJECT_WITH_FIELD,
+        /** Its field is of another JSON type than the format's, so a receiver cannot read it as the time. */
+        OBJECT_WITH_OTHER_TYPE,
         OTHER_JSON,
         NOT_JSON
     }
 
     /**
-     * The payload with the time. It is the same array if the payload is empty, or has the field already.
+     * The payload with the time. It is the same array if the payload is empty, or has the field with the format's type.
      *
      * @return null if the payload cannot take the field
      */
@@ -87,10 +93,13 @@ public record ArrivalField(
             return payload;
         }
         // Many receivers refuse a byte order mark, and none accepts one inside a document.
-        int start = startsWithByteOrderMark(payload) ? BYTE_ORDER_MARK.length : 0;
+        int start = afterByteOrderMark(payload);
         Shape shape = shapeOf(payload, start);
         if (shape == Shape.OBJECT_WITH_FIELD) {
             return payload;
+        }
+        if (shape == Shape.OBJECT_WITH_OTHER_TYPE) {
+            return null;
         }
         String opening = "{" + quoted(name) + ":" + format.toJson(epochMillis);
         if (wrap == null) {
@@ -107,9 +116,15 @@ public record ArrivalField(
         return isText(payload) ? join(beforeValue + '"', escaped(payload), start, "\"}") : null;
     }
 
-    private static boolean startsWithByteOrderMark(byte[] payload) {
+    /** Whether the payload has its own field of this name, with another type than the format's. */
+    public boolean conflictsWith(byte[] payload) {
+        return shapeOf(payload, afterByteOrderMark(payload)) == Shape.OBJECT_WITH_OTHER_TYPE;
+    }
+
+    private static int afterByteOrderMark(byte[] payload) {
         int length = BYTE_ORDER_MARK.length;
-        return payload.length >= length && Arrays.equals(payload, 0, length, BYTE_ORDER_MARK, 0, length);
+        boolean marked = payload.length >= length && Arrays.equals(payload, 0, length, BYTE_ORDER_MARK, 0, length);
+        return marked ? length : 0;
     }
 
     private Shape shapeOf(byte[] payload, int start) {
@@ -131,18 +146,18 @@ public record ArrivalField(
     }
 
     private Shape readObject(JsonParser parser) {
-        boolean empty = true;
-        boolean hasField = false;
+        Shape shape = Shape.EMPTY_OBJECT;
         while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-            empty = false;
-            hasField |= parser.currentName().equals(name);
-            parser.nextToken();
+            boolean isField = parser.currentName().equals(name);
+            JsonToken value = parser.nextToken();
+            if (isField) {
+                shape = format.hasType(value) ? Shape.OBJECT_WITH_FIELD : Shape.OBJECT_WITH_OTHER_TYPE;
+            } else if (shape == Shape.EMPTY_OBJECT) {
+                shape = Shape.OBJECT;
+            }
             parser.skipChildren();
         }
-        if (hasField) {
-            return Shape.OBJECT_WITH_FIELD;
-        }
-        return empty ? Shape.EMPTY_OBJECT : Shape.OBJECT;
+        return shape;
     }
 
     private static int afterOpeningBrace(byte[] object) {

@@ -14,6 +14,8 @@ public final class PublishExchange {
     public boolean released;
 
     public final Runnable onTransferred;
+    /** Runs ahead of a successful result if the broker reports "No matching subscribers". */
+    public final Runnable onNoSubscribers;
     /**
      * Whether a QoS 0 message succeeds only when the broker responds to a later packet, instead of when it is written.
      */
@@ -25,20 +27,26 @@ public final class PublishExchange {
      * @param onTransferred runs ahead of the result: at PUBREC for QoS 2, and after the socket write for QoS 0
      */
     public PublishExchange(Runnable onTransferred) {
-        this(onTransferred, true);
+        this(onTransferred, () -> {});
+    }
+
+    public PublishExchange(Runnable onTransferred, Runnable onNoSubscribers) {
+        this(onTransferred, onNoSubscribers, true);
     }
 
     public PublishExchange() {
-        this(() -> {}, false);
+        this(() -> {}, () -> {}, false);
     }
 
-    private PublishExchange(Runnable onTransferred, boolean confirmsQos0) {
+    private PublishExchange(Runnable onTransferred, Runnable onNoSubscribers, boolean confirmsQos0) {
         this.onTransferred = onTransferred;
+        this.onNoSubscribers = onNoSubscribers;
         this.confirmsQos0 = confirmsQos0;
     }
 
     /** The same exchange for a caller on another thread. It cannot be resumed. */
     public PublishExchange reportingOn(Executor thread) {
-        return new PublishExchange(() -> thread.execute(onTransferred), confirmsQos0);
+        return new PublishExchange(
+                () -> thread.execute(onTransferred), () -> thread.execute(onNoSubscribers), confirmsQos0);
     }
 }

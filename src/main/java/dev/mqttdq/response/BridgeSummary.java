@@ -26,5 +26,5 @@ public record BridgeSummary(
         @Nullable Instant fullAt,
         @Nullable BatchStats batches) {
 
-    public record Warning(String message, String advice, boolean lost) {}
+    public record Warning(String kind, String message, String advice, boolean lost) {}
 }

@@ -8,6 +8,7 @@ public enum WarningKind implements Labelled {
     // The bridge as a whole
     TASK_FAILED(Effect.DEGRADED, Lifetime.CONDITION, LogPolicy.NONE),
     MULTIPLE_RECEIVERS(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.NONE),
+    PUBLISH_RATE_TOO_LOW(Effect.DEGRADED, Lifetime.CONDITION, LogPolicy.HOURLY),
 
     // The source of a bridge or queue
     CLIENT_ID_CONFLICT(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
@@ -46,6 +47,8 @@ public enum WarningKind implements Labelled {
     LEGACY_PROTOCOL(Effect.NOTICE, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     LOSS_UNOBSERVABLE(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
     ARRIVAL_FIELD_SKIPPED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.HOURLY),
+    CLOCK_BEHIND(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.ON_CHANGE),
+    UNLIMITED_DRAIN(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     BATCH_OVERHEAD(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.DAILY),
 
     // The connections to a broker

@@ -235,7 +235,8 @@ public final class BridgeSnapshotBuilder {
                 remote,
                 enabled,
                 paused,
-                new MessageCounts(counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0),
+                new MessageCounts(
+                        counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0, 0),
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false, false, evictedDeadLetters),

@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
@@ -13,15 +14,18 @@ import dev.mqttdq.testkit.Subscriber;
 import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.WholeFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Steps the wall clock of the packaged service with libfaketime. */
 @RequiresPrograms({"mosquitto", "faketime"})
@@ -109,6 +113,54 @@ class ClockStepIT {
                     second.queues().send("POST", "/queue/jobs/messages/resend?topic=%23", "");
                     consumer.awaitLines(101);
                 }
+            }
+        }
+    }
+
+    @Test
+    void aBacklogKeepsItsTimesAfterACrashAndABootWithALateClock(@TempDir Path directory) throws IOException {
+        Path offset = Files.writeString(directory.resolve("offset"), "+0d");
+        try (Mosquitto local = Mosquitto.started();
+                Mosquitto remote = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(remote);
+                Subscriber cloud = Subscriber.to(remote, "#");
+                Publisher publisher = Publisher.to(local)) {
+            link.refuse();
+            ServiceProcess.Builder service = service(directory, offset, local, link, Ports.free())
+                    // A late clock does not change the times of existing files.
+                    .env("NO_FAKE_STAT", "1")
+                    .config("""
+                            local.server = "%s"
+                            remotes.r { server = "%s", max_reconnect_delay_s = 1 }
+                            bridges.up { remote = r, filter_topic = "a/#", remote_topic = "${topic}" }
+                            bridges.up { arrival_field = ts, arrival_format = unix_ms }
+                            """.formatted(local.address(), link.address()));
+            long first = System.currentTimeMillis();
+            try (ServiceProcess right = service.start().awaitReady()) {
+                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                await().until(() -> Files.exists(directory.resolve("data/clock.properties")));
+                byte[] reading = "{}".getBytes(StandardCharsets.UTF_8);
+                IntStream.range(0, 50)
+                        .forEach(i -> publisher.publish("a/" + i, reading, 1, false, new MqttProperties()));
+                local.awaitAcknowledged("mqtt-dq-up", 50);
+                right.kill();
+            }
+            long last = System.currentTimeMillis();
+
+            WholeFile.write(offset, "-10h");
+            try (ServiceProcess late = service.start().awaitReady()) {
+                await().until(() -> late.bridge("up").toString().contains("clock_behind"));
+                WholeFile.write(offset, "+0d");
+                await().until(() -> !late.bridge("up").toString().contains("clock_behind"));
+                link.accept();
+
+                List<Arrival> arrivals = cloud.awaitSize(50).arrivals();
+                assertThat(arrivals)
+                        .map(arrival -> JsonMapper.shared()
+                                .readTree(arrival.text())
+                                .required("ts")
+                                .longValue())
+                        .allSatisfy(time -> assertThat(time).isBetween(first, last + 1_000));
             }
         }
     }

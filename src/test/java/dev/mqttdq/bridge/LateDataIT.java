@@ -83,6 +83,36 @@ class LateDataIT {
     }
 
     @Test
+    void whatTheBrokerHeldDuringARestartGetsDistinctTimes() {
+        try (ServiceProcess service = start("arrival_field = time")) {
+            service.terminate();
+        }
+        IntStream.range(0, 500).forEach(index -> publish("plant/temp", "{\"n\":" + index + "}", false));
+        device.awaitAcknowledged();
+
+        try (Subscriber receiver = Subscriber.to(cloud, "#");
+                ServiceProcess service = builder.start().awaitReady()) {
+            assertThat(receiver.awaitSize(500).arrivals().stream().map(LateDataIT::timeOf))
+                    .as(service::log)
+                    .doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void theStatusCommandSaysThatALongBacklogWillBeSentAtFullSpeed() {
+        try (ServiceProcess service = start("")) {
+            interrupt();
+            for (int stored : List.of(600, 1_200)) {
+                device.publishEach(600, 1, "plant/temp");
+                service.status().await("up", stats -> stats.enqueue() == stored);
+            }
+
+            assertThat(Commands.run(service, "status"))
+                    .contains("Note on up: the backlog will be sent at full speed", "max_publish_rate");
+        }
+    }
+
+    @Test
     void verifyRecognizesWrappedMessagesInBatches() {
         try (ServiceProcess service = start("batch.topic = batches, arrival_field = time, arrival_wrap = values")) {
             JsonNode result = service.status().post("/bridges/up/verify?topic=plant/probe", "");

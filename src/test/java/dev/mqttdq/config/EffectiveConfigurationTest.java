@@ -100,6 +100,8 @@ class EffectiveConfigurationTest {
                         .filter(key -> !Set.of(
                                         "connect_on_demand",
                                         "unbatch",
+                                        "subscriber_wait_s",
+                                        "topic_interval_by",
                                         "arrival_field",
                                         "arrival_format",
                                         "arrival_wrap",
@@ -110,10 +112,17 @@ class EffectiveConfigurationTest {
                         .toList());
         // These are shown only if set, and cannot be combined with the settings above.
         ConfigurationSources onDemand = ConfigurationSources.valid(
-                "connect_on_demand = true, unbatch = true, batch.listen_only = true, proto_ver = v5, proto_fallback = true",
+                "connect_on_demand = true, unbatch = true, batch.listen_only = true, proto_ver = v5, proto_fallback = true,"
+                        + "subscriber_wait_s = 1, topic_interval_ms = 1, topic_interval_by = arrival",
                 "");
         assertThat(keys(EffectiveConfiguration.bridge(onDemand.configuration(), onDemand.bridge())))
-                .contains("connect_on_demand", "unbatch", "batch.listen_only", "proto_fallback");
+                .contains(
+                        "connect_on_demand",
+                        "unbatch",
+                        "batch.listen_only",
+                        "proto_fallback",
+                        "subscriber_wait_s",
+                        "topic_interval_by");
         assertThat(keys(EffectiveConfiguration.broker(configuration, bridge.remote())))
                 .containsExactlyElementsOf(keys(BrokerSettings.class).stream()
                         .filter(key -> !key.equals("ssl.bundle"))

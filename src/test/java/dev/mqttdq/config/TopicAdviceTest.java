@@ -144,6 +144,15 @@ class TopicAdviceTest {
             bridges.b { arrival_field = t, site = s } | arrival_field: must not be set together with site
             bridges.b { arrival_field = t, arrival_wrap = t } | arrival_wrap: must differ from arrival_field
             bridges.b.arrival_field = "a\\tb" | printable characters
+            bridges.b { arrival_field = t, site = s } | move the readings to a one-way bridge without site
+            bridges.b { arrival_field = t, unbatch = true } | set it at the senders instead
+            bridges.b.topic_interval_by = arrival | no effect without topic_interval_ms
+            bridges.b { subscriber_wait_s = 60, proto_ver = v4 } | subscriber_wait_s: must be 0 without proto_ver = v5
+            bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 0 } | must be 0 with remote_qos = 0
+            bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 2 } | must be 0 with remote_qos = 2
+            bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_retain = true } | must be 0 with remote_retain = true
+            bridges.b { subscriber_wait_s = 60, proto_ver = v5, max_publish_retries = 1 } | allows no retry
+            bridges.b { subscriber_wait_s = 60, batch { topic = b, receipts = true } } | must be 0 with batch.topic
             bridges.b.arrival_wrap = values | no effect without arrival_field
             bridges.b.arrival_format = unix | no effect without arrival_field
             """)

@@ -326,6 +326,7 @@ class ConnectorTest {
                         new RemoteLinks(),
                         new LongAdder(),
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),

@@ -51,6 +51,7 @@ class ArrivalFieldTest {
             {"a":{"time":1}}    | {"time":T,"a":{"time":1}}     | {"time":T,"values":{"a":{"time":1}}}
             {"a":1,"time":2}    | {"a":1,"time":2}              | {"a":1,"time":2}
             {"\\u0074ime":2}    | {"\\u0074ime":2}              | {"\\u0074ime":2}
+            {"time":"10:12"}    |                               |
             21.5                |                               | {"time":T,"values":21.5}
             [1,2]               |                               | {"time":T,"values":[1,2]}
             "ON"                |                               | {"time":T,"values":"ON"}

@@ -150,6 +150,62 @@ class ArrivalFieldScenariosTest {
     }
 
     @Test
+    void anOwnFieldOfAnotherTypeIsCountedAndGetsTheWarning() {
+        site.start(STAMPED);
+        String reading = "{\"ts\":\"2026-01-15 10:12:00\",\"t\":21.5}";
+
+        for (int i = 0; i < 20; i++) {
+            site.local.publish("a/1", reading);
+        }
+        site.run();
+
+        assertThat(site.cloud.values("a/1")).hasSize(20).containsOnly(reading);
+        assertThat(site.bridge("up").counts().arrivalFieldSkipped()).isEqualTo(20);
+        assertThat(advice()).containsExactly("Set arrival_field to a name that no device uses");
+    }
+
+    @Test
+    void whatTheBrokerHeldDuringARestartGetsDistinctTimes() {
+        site.start(STAMPED);
+        site.stop();
+        for (int i = 0; i < 900; i++) {
+            site.local.publish("a/1", "{}");
+        }
+
+        long started = now();
+        site.start(STAMPED);
+
+        assertThat(timesOf("a/1"))
+                .hasSize(900)
+                .doesNotHaveDuplicates()
+                .isSorted()
+                .allMatch(time -> time >= started && time < started + 2_000);
+    }
+
+    @Test
+    void aLargerBurstGetsNoTimeThatIsOverASecondAheadAndMovesNoOtherTopic() {
+        site.start(STAMPED);
+        site.pause("up", true);
+
+        for (int i = 0; i < 3_000; i++) {
+            site.local.publish("a/1", "{}");
+        }
+        site.local.publish("a/2", "{}");
+        site.runUntil(() -> site.bridge("up").counts().enqueue() == 3_001);
+        long stored = now();
+        site.pause("up", false);
+
+        assertThat(timesOf("a/1")).hasSize(3_000).allMatch(time -> time <= stored + 1_002);
+        assertThat(timesOf("a/2")).singleElement().matches(time -> time <= stored + 2);
+    }
+
+    private List<Long> timesOf(String topic) {
+        return site.cloud.values(topic).stream()
+                .map(ArrivalFieldScenariosTest::timeOf)
+                .toList();
+    }
+
+    @Test
     void mixedPayloadsGetNoWarning() {
         site.start(STAMPED);
 

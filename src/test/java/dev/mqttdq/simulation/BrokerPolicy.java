@@ -26,6 +26,9 @@ interface BrokerPolicy {
         /** Acknowledges a message with success, and drops it. */
         static final Verdict DISCARD = reject(0);
 
+        /** Acknowledges a message with the reason code "No matching subscribers", and drops it. */
+        static final Verdict NO_SUBSCRIBERS = reject(0x10);
+
         static Verdict reject(int code) {
             return new Verdict(Action.REJECT, code);
         }

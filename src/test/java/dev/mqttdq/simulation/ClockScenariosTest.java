@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.status.Warning;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Boots a gateway without a clock battery, whose uplink is down until the end of each scenario. */
 class ClockScenariosTest {
@@ -29,6 +32,11 @@ class ClockScenariosTest {
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", proto_ver = v5, arrival_property = true }
             bridges.aged { remote = cloud, filter_topic = "a/#", remote_topic = "aged/${topic}", queue.max_age = 7d }
             queues.declare.q { topic_filter = "a/#", is_lastvalue = false }
+            """;
+
+    private static final String STAMPED = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", arrival_field = ts }
             """;
 
     private ScriptedSite site;
@@ -113,6 +121,56 @@ class ClockScenariosTest {
         assertThat(site.cloud.values("aged/#")).containsExactly("a/fresh");
         assertThat(site.queues.operations().find("q").orElseThrow().stats().messages())
                 .isOne();
+    }
+
+    /** The clock restarts at a time that was saved before the last readings, or even before the service started. */
+    @ParameterizedTest
+    @CsvSource({"20, false", "20, true", "600, false", "600, true", "600000, false", "600000, true"})
+    void readingsKeepTheirTimesThroughAPowerFailure(int minutesBack, boolean clockIsSet) throws IOException {
+        site.start(STAMPED);
+        List<Instant> published = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            published.add(now());
+            site.local.publish("a/1", "{}");
+            site.run(Duration.ofMinutes(4));
+        }
+        site.crash();
+        site.uplink.setState(Link.State.REFUSING);
+        site.run(ofDays(2));
+
+        error = ofDays(-2).minusMinutes(minutesBack);
+        site.start(STAMPED);
+        assertThat(warningKinds()).contains("clock_behind");
+        if (clockIsSet) {
+            published.add(now());
+            site.local.publish("a/1", "{}");
+            site.run();
+            error = Duration.ZERO;
+        }
+        site.uplink.setState(Link.State.UP);
+        site.run();
+
+        assertThat(site.cloud.values("a/1"))
+                .map(payload -> Instant.parse(
+                        JsonMapper.shared().readTree(payload).required("ts").asString()))
+                .zipSatisfy(published, (sent, truth) -> assertThat(sent).isCloseTo(truth, within(ofSeconds(1))));
+        assertThat(warningKinds().contains("clock_behind")).isEqualTo(!clockIsSet);
+    }
+
+    @Test
+    void aCrashUnderARightClockGivesNoWarning() throws IOException {
+        site.start(STAMPED);
+        site.crash();
+
+        site.start(STAMPED);
+
+        assertThat(warningKinds()).doesNotContain("clock_behind");
+    }
+
+    private List<String> warningKinds() {
+        return site.bridge("up").sourceReport().warnings().stream()
+                .map(Warning::kind)
+                .toList();
     }
 
     private void assertOnlyFreshIsDelivered(Instant published) {

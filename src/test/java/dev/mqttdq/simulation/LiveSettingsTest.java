@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,12 @@ class LiveSettingsTest {
                 new Case("max_publish_rate = 1", () -> forward(20, 1).size() < 10);
             case "topicInterval" ->
                 new Case("topic_interval_ms = 1000", () -> forward(20, 1).size() == 2);
+            case "topicIntervalBy" ->
+                new Case("topic_interval_ms = 1000", "topic_interval_by = arrival", () -> {
+                    int before = site.cloud.published("#").size();
+                    site.duringOutage(() -> IntStream.range(0, 5).forEach(index -> forward(1, 1)));
+                    return site.cloud.published("#").size() - before == 5;
+                });
             case "maxDelay" ->
                 new Case(
                         "batch.topic = batches",

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class ModelConnection implements Link.Endpoint {
 
     private static final int MAX_PACKET_ID = 65_535;
+    private static final int FIRST_ERROR = 0x80;
     private static final int PACKET_ID_NOT_FOUND = 0x92;
     private static final short NO_SUBSCRIPTION_EXISTED = 0x11;
 
@@ -218,7 +219,7 @@ final class ModelConnection implements Link.Endpoint {
             reply(qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC, id, verdict.code());
         }
         // A broker need not read the alias of a message that it rejects or, with QoS 0, drops.
-        if (qos > 0 && verdict.code() == 0) {
+        if (qos > 0 && verdict.code() < FIRST_ERROR) {
             aliases.put(number(message.properties(), MqttProperties.TOPIC_ALIAS, 0), message.topic());
         }
         if (verdict.equals(Verdict.ACCEPT)) {

@@ -133,6 +133,7 @@ final class PublishingSite implements AutoCloseable {
                         links,
                         new LongAdder(),
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         scheduler.clock(),

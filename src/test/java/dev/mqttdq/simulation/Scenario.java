@@ -499,7 +499,7 @@ final class Scenario {
                         route.equals(QUEUE) ? "queues.declare" : "bridges",
                         name,
                         fixed.get(route) + source(route),
-                        reloadable.get(route).replace("NAME", name) + arrivalSettings(route),
+                        reloadable.get(route).replace("NAME", name) + arrivalSettings(route) + lastHopSettings(route),
                         renamed.contains(route) ? ", renamed_from = " + route : "",
                         disabled.contains(route) ? ", enable = false" : "");
     }
@@ -514,6 +514,15 @@ final class Scenario {
                 .get(Math.floorMod(fixed.get(route).hashCode(), 3));
         return ", arrival_field = %s, arrival_format = %s".formatted(Message.TIME_FIELD, format)
                 + (choice > 0 ? ", arrival_wrap = " + Message.WRAP_FIELD : "");
+    }
+
+    /** Derived like {@link #derivedRemoteSettings}, and only where they are valid. */
+    private String lastHopSettings(String route) {
+        String settings = fixed.get(route) + reloadable.get(route);
+        boolean byArrival = settings.contains("topic_interval_ms = 500") && settings.hashCode() % 3 != 0;
+        boolean canWait = settings.contains("proto_ver = v5")
+                && !settings.matches(".*(batch\\.topic|unbatch|remote_qos = [02]|remote_retain = true).*");
+        return (byArrival ? ", topic_interval_by = arrival" : "") + (canWait ? ", subscriber_wait_s = 20" : "");
     }
 
     /** A further random draw would change the scenarios of the recorded seeds. */

@@ -42,6 +42,8 @@ class SimulatedSettingsTest {
             "arrival_field",
             "arrival_format",
             "arrival_wrap",
+            "subscriber_wait_s",
+            "topic_interval_by",
             "unsubscribe_delay",
             "require_site_tags",
             "session_expiry_s",

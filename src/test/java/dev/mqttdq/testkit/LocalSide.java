@@ -85,7 +85,8 @@ public final class LocalSide implements AutoCloseable {
     }
 
     private static DirectChannel router(List<? extends PartitionQueue> partitions) {
-        AbstractMessageRouter router = PartitionChannel.router(PartitionChannel.of(partitions, index -> null));
+        AbstractMessageRouter router =
+                PartitionChannel.router(PartitionChannel.of(partitions, index -> null, () -> false));
         router.setBeanFactory(new DefaultListableBeanFactory());
         router.afterPropertiesSet();
         DirectChannel channel = new DirectChannel();

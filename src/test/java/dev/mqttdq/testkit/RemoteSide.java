@@ -79,6 +79,7 @@ public final class RemoteSide implements AutoCloseable {
                         links,
                         new LongAdder(),
                         new LongAdder(),
+                        new LongAdder(),
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),

@@ -184,6 +184,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Non-empty payloads that were delivered unchanged, because they cannot take arrival_field",
                     bridge -> bridge.counts().arrivalFieldSkipped()),
             BRIDGE.series(
+                    "mqtt_dq_bridge_no_subscribers_total",
+                    "Published messages that the remote accepted without a matching subscriber (MQTT 5)",
+                    bridge -> bridge.counts().noSubscribers()),
+            BRIDGE.series(
                     "mqtt_dq_bridge_rtt_seconds",
                     "Smoothed round-trip time of a publish, including queueing",
                     bridge -> bridge.link().rttMs() / 1000.0),

@@ -1,13 +1,14 @@
 package dev.mqttdq.bridge.status;
 
+import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the delivered payloads that could not take a bridge's {@code arrival_field}, and warns if no recent one could.
- * Thread-safe.
+ * Counts the delivered payloads that could not take a bridge's {@code arrival_field}, and warns if no recent one could,
+ * or if the clock gives wrong times. Thread-safe.
  */
 public final class ArrivalFieldWatch {
 
@@ -35,8 +36,8 @@ public final class ArrivalFieldWatch {
         quietUntilNanos += RECENT_NANOS;
     }
 
-    /** @param wraps whether the bridge has {@code arrival_wrap} */
-    public synchronized void skipped(boolean wraps) {
+    /** A payload was delivered unchanged. */
+    public synchronized void skipped(ArrivalField field, byte[] payload) {
         skipped++;
         skippedInARow++;
         boolean allRecent = skippedInARow >= SKIPS_BEFORE_WARNING && nanoTime.getAsLong() - quietUntilNanos >= 0;
@@ -44,7 +45,12 @@ public final class ArrivalFieldWatch {
             return;
         }
         warned = true;
-        if (wraps) {
+        if (field.conflictsWith(payload)) {
+            warnings.raise(
+                    WarningKind.ARRIVAL_FIELD_SKIPPED,
+                    "the recent payloads have their own field with the name of arrival_field and another type than arrival_format gives, so they are forwarded unchanged",
+                    "Set arrival_field to a name that no device uses");
+        } else if (field.wrap() != null) {
             warnings.raise(
                     WarningKind.ARRIVAL_FIELD_SKIPPED,
                     "the recent payloads are binary, so they are forwarded without arrival_field",
@@ -54,6 +60,18 @@ public final class ArrivalFieldWatch {
                     WarningKind.ARRIVAL_FIELD_SKIPPED,
                     "no recent payload is a JSON object, so they are forwarded without arrival_field",
                     "Set arrival_wrap to put numbers and text into an object, or use arrival_property for binary payloads");
+        }
+    }
+
+    /** @param behind whether arrival times are forwarded, and the system clock is known to be behind */
+    public void sampleClock(boolean behind) {
+        if (behind) {
+            warnings.raise(
+                    WarningKind.CLOCK_BEHIND,
+                    "the system clock is behind the build date or an earlier run, so new messages are forwarded with wrong arrival times",
+                    "Set the system clock, which also corrects the messages that this run has queued. If it is right, restart the service later to end this warning");
+        } else {
+            warnings.clear(WarningKind.CLOCK_BEHIND);
         }
     }
 

@@ -85,6 +85,11 @@ enum Finding implements Labelled {
             StatusRules::invalidTopicProblem,
             "Some messages have no valid topic at the remote, and stay queued because the dead letters are nearly full",
             "Correct remote_topic and resend the dead letters, or stop those topics at their publishers"),
+    AWAITING_SUBSCRIBER(
+            BridgeStatus.PARTIAL,
+            StatusRules::remoteProblem,
+            "Messages wait for a subscriber at the remote",
+            "Start the subscriber. When subscriber_wait_s ends, messages without one count as delivered"),
     STALLED(
             BridgeStatus.PARTIAL,
             StatusRules::anyProblem,
@@ -117,6 +122,7 @@ enum Finding implements Labelled {
             StatusRules::remoteProblem,
             "The remote refuses some messages, which are being retried",
             "Check the remote's ACL rules and quota for this topic; other topics are not affected"),
+    RATE_TOO_LOW(BridgeStatus.PARTIAL, null, "The rate limit is below the input rate", null),
     CLIENT_REFUSED(BridgeStatus.PARTIAL, null, "A client needs attention", null),
     MOVE_PENDING(BridgeStatus.PARTIAL, null, "A move of topics cannot finish", null),
     CLUSTER_PARTIAL(BridgeStatus.PARTIAL, null, "Cluster aggregation is partial", Finding.ASK_INSTANCES);
@@ -163,7 +169,7 @@ enum Finding implements Labelled {
     boolean isCoveredBy(Finding earlier) {
         return switch (this) {
             case STALLED -> earlier.explainsRemoteProblem() || earlier.holdsMessagesBack();
-            case NO_RECEIPTS, UNSTABLE, REFUSING -> earlier.explainsRemoteProblem();
+            case NO_RECEIPTS, AWAITING_SUBSCRIBER, UNSTABLE, REFUSING -> earlier.explainsRemoteProblem();
             case DRAINING -> earlier == DRAINING_DISCONNECTED;
             case STORE_DAMAGED -> earlier == STORE_BROKEN || earlier == QUEUE_FULL;
             default -> earlier == this;
@@ -178,6 +184,7 @@ enum Finding implements Labelled {
                     NO_NODE_RESPONDED,
                     DRAINING_DISCONNECTED,
                     NO_RECEIPTS,
+                    AWAITING_SUBSCRIBER,
                     STALLED,
                     UNSTABLE -> true;
             default -> false;

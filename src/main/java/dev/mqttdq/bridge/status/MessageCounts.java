@@ -16,6 +16,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param dropByReason Drops by reason; reasons that never occurred are absent
  * @param retriedByReason Retries by reason; reasons that never occurred are absent
  * @param arrivalFieldSkipped Non-empty payloads that were delivered unchanged, because they cannot take arrival_field
+ * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching subscribers"
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(
@@ -25,9 +26,10 @@ public record MessageCounts(
         long drop,
         Map<String, Long> dropByReason,
         Map<String, Long> retriedByReason,
-        long arrivalFieldSkipped) {
+        long arrivalFieldSkipped,
+        long noSubscribers) {
 
-    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0);
+    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0);
 
     public MessageCounts {
         dropByReason = occurred(dropByReason);
@@ -48,7 +50,8 @@ public record MessageCounts(
                 drop + other.drop,
                 sum(dropByReason, other.dropByReason),
                 sum(retriedByReason, other.retriedByReason),
-                arrivalFieldSkipped + other.arrivalFieldSkipped);
+                arrivalFieldSkipped + other.arrivalFieldSkipped,
+                noSubscribers + other.noSubscribers);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

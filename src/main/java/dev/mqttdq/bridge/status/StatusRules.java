@@ -50,6 +50,7 @@ public final class StatusRules {
             new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
             new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
+            new Rule(Finding.AWAITING_SUBSCRIBER, StatusRules::awaitsSubscriber),
             new Rule(Finding.STALLED, BridgeSnapshot::stalled),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
@@ -59,6 +60,7 @@ public final class StatusRules {
             new Rule(Finding.UNSTABLE, StatusRules::isRemoteUnstable),
             new Rule(Finding.REFUSING, bridge -> remoteProblem(bridge) != null && !hasOnlyInvalidTopics(bridge)),
             new Rule(Finding.INVALID_TOPICS, bridge -> invalidTopicProblem(bridge) != null),
+            new Rule(Finding.RATE_TOO_LOW, bridge -> lowRate(bridge) != null),
             new Rule(Finding.CLIENT_REFUSED, bridge -> clientRefusal(bridge) != null),
             new Rule(Finding.MOVE_PENDING, bridge -> pendingMove(bridge) != null),
             new Rule(Finding.LOSING, bridge -> LossRules.of(bridge) != null),
@@ -279,6 +281,11 @@ public final class StatusRules {
         return problem != null && problem.cause() == Cause.INVALID_TOPIC;
     }
 
+    private static boolean awaitsSubscriber(BridgeSnapshot bridge) {
+        DeliveryProblem problem = remoteProblem(bridge);
+        return problem != null && problem.cause() == Cause.NO_SUBSCRIBERS;
+    }
+
     private static boolean lacksReceipts(BridgeSnapshot bridge) {
         return bridge.connectors().stream().anyMatch(connector -> connector.cause() == Cause.NO_RECEIPTS);
     }
@@ -332,7 +339,8 @@ public final class StatusRules {
     static Stream<Warning> sourceWarnings(BridgeSnapshot bridge) {
         return bridge.sourceReport().warnings().stream()
                 .filter(warning -> warning.degraded() && !warning.reportsRefusal())
-                .filter(warning -> !warning.equals(pendingMove(bridge)) && !warning.equals(waitingPublishers(bridge)));
+                .filter(warning -> !warning.equals(pendingMove(bridge)) && !warning.equals(waitingPublishers(bridge)))
+                .filter(warning -> !warning.is(WarningKind.PUBLISH_RATE_TOO_LOW));
     }
 
     private static @Nullable Warning sourceWarning(BridgeSnapshot bridge) {
@@ -341,6 +349,10 @@ public final class StatusRules {
 
     private static @Nullable Warning pendingMove(BridgeSnapshot bridge) {
         return warning(bridge, WarningKind.MOVE_PENDING);
+    }
+
+    private static @Nullable Warning lowRate(BridgeSnapshot bridge) {
+        return warning(bridge, WarningKind.PUBLISH_RATE_TOO_LOW);
     }
 
     private static @Nullable Warning waitingPublishers(BridgeSnapshot bridge) {
@@ -376,6 +388,7 @@ public final class StatusRules {
             case SOURCE_WARNING -> sourceWarning(bridge);
             case PUBLISHERS_WAIT -> waitingPublishers(bridge);
             case MOVE_PENDING -> pendingMove(bridge);
+            case RATE_TOO_LOW -> lowRate(bridge);
             case CLIENT_REFUSED -> clientRefusal(bridge);
             default -> null;
         };

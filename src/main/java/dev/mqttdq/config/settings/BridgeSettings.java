@@ -65,6 +65,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are
  *     unlimited, and only poison and undeliverable messages are dead-lettered.
+ * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it has
+ *     no matching subscribers. Requires MQTT 5. 0 does not wait.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
  *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
@@ -73,6 +75,8 @@ import org.springframework.boot.context.properties.bind.Name;
  *     two seconds.
  * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when
  *     the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
+ * @param topicIntervalBy {@code arrival} measures {@code topic_interval_ms} between arrival times, so that a backlog
+ *     keeps one message per topic and interval. Those are sent without a pause.
  * @param maxHops Drops messages that were already forwarded this many times, counted in the user property
  *     {@code mqtt-dq-hops}. Stops loops between MQTT 5 brokers. 0 disables counting.
  * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user
@@ -123,6 +127,9 @@ public record BridgeSettings(
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
         @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
 
+        @Quiet @Outbound @Name("subscriber_wait_s") @DefaultValue("0") @Min(0)
+        Duration subscriberWait,
+
         @Outbound @Name("ack_timeout_s") @DefaultValue("30") @Min(1)
         Duration ackTimeout,
 
@@ -134,6 +141,7 @@ public record BridgeSettings(
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
 
+        @Quiet @Live @DefaultValue("sending") IntervalBy topicIntervalBy,
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
         @Nullable String site,
         @Quiet @Live @DefaultValue("false") boolean arrivalProperty,
@@ -236,6 +244,27 @@ public record BridgeSettings(
 
     public boolean hasAutoWindow() {
         return maxInflight == 0;
+    }
+
+    /** The times between which {@code topic_interval_ms} is measured. */
+    public enum IntervalBy {
+        SENDING,
+        ARRIVAL
+    }
+
+    /** The minimum time between the sending of two messages of a topic; zero for none. */
+    public Duration sendingInterval() {
+        return topicIntervalBy == IntervalBy.SENDING ? topicInterval : Duration.ZERO;
+    }
+
+    /** The period of arrival times from which a topic keeps one message; zero to keep all. */
+    public Duration arrivalInterval() {
+        return topicIntervalBy == IntervalBy.ARRIVAL ? topicInterval : Duration.ZERO;
+    }
+
+    /** Whether each message of a topic needs its own millisecond. A topic interval drops the others anyway. */
+    public boolean needsDistinctTimes() {
+        return arrivalField != null && arrivalFormat != ArrivalField.Format.UNIX && topicInterval.isZero();
     }
 
     /** Whether the MQTT session at the remote survives a reconnect. */

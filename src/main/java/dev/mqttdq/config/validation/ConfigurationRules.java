@@ -20,6 +20,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicPrefix;
 import java.io.IOException;
@@ -119,6 +120,7 @@ public final class ConfigurationRules {
                     "must be 0 with topic_interval_ms, which would drop most of a replay");
         }
         checkArrivalTime(bridge, path);
+        checkSubscriberWait(bridge, path);
         TokenRules.check(bridge, path, findings);
         BatchRules.check(configuration, bridge, path, findings);
         String version = path + ".proto_ver";
@@ -151,11 +153,44 @@ public final class ConfigurationRules {
         if (bridge.site() != null) {
             findings.refuse(
                     path + ".arrival_field",
-                    "must not be set together with site, which recognizes echoes by their payload; use arrival_property");
+                    "must not be set together with site, which recognizes echoes by their payload;"
+                            + " move the readings to a one-way bridge without site, or use arrival_property");
+        }
+        if (bridge.unbatch()) {
+            findings.warn(
+                    path + ".arrival_field gives all messages of a batch the time at which the batch arrived here;"
+                            + " set it at the senders instead, or set their arrival_property");
         }
         if (field.equals(bridge.arrivalWrap())) {
             findings.refuse(path + ".arrival_wrap", "must differ from arrival_field");
         }
+    }
+
+    private void checkSubscriberWait(BridgeSettings bridge, String path) {
+        String obstacle = bridge.subscriberWait().isZero() ? null : obstacleToSubscriberWait(bridge);
+        if (obstacle != null) {
+            findings.refuse(path + ".subscriber_wait_s", "must be 0 " + obstacle);
+        }
+    }
+
+    private static @Nullable String obstacleToSubscriberWait(BridgeSettings bridge) {
+        if (bridge.batch().isEnabled()) {
+            return "with batch.topic; set batch.receipts = true to wait for the receiver";
+        }
+        if (bridge.protoVer() != ProtocolVersion.V5) {
+            return "without proto_ver = v5: older protocols do not report a missing subscriber";
+        }
+        BridgeSettings.QosRule qos = bridge.remoteQos();
+        if (qos.highest() == Qos.AT_MOST_ONCE || qos.lowest() == Qos.EXACTLY_ONCE) {
+            return "with remote_qos = " + qos.highest().value() + ": only QoS 1 messages wait for a subscriber";
+        }
+        if (bridge.remoteRetain() == BridgeSettings.RetainRule.TRUE) {
+            return "with remote_retain = true: retained messages do not wait for a subscriber";
+        }
+        if (bridge.maxPublishRetries() == 0 || bridge.maxPublishRetries() == 1) {
+            return "with max_publish_retries = " + bridge.maxPublishRetries() + ", which allows no retry";
+        }
+        return null;
     }
 
     private void refuseSeveralVersions(BridgeSettings bridge, String path) {

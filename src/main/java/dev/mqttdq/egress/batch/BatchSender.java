@@ -212,6 +212,10 @@ public final class BatchSender extends Sender<BatchDelivery> {
                         .forEach(message ->
                                 outcomes().published(section.cursor().feed, message, delivery.sentAtNanos()));
             }
+            // A receipt proves that a receiver has the messages.
+            if (receipts == null && delivery.hadNoSubscribers()) {
+                outcomes().countNoSubscribers(delivery.batch().messages());
+            }
             refusals.delivered(delivery.batch());
             sizes.confirmed(delivery.batch().payload().length, now());
 

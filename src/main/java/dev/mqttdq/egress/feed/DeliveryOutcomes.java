@@ -3,6 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.DropReason;
@@ -51,7 +52,14 @@ public final class DeliveryOutcomes {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
         context.refusals().warn(log, "{}: {} (attempt {}); retrying", bridge, event, attempt);
-        return new DeliveryProblem(DeliveryProblem.Cause.REJECTED, event);
+        boolean noSubscribers = cause.code() == ReasonCodes.NO_MATCHING_SUBSCRIBERS;
+        return new DeliveryProblem(
+                noSubscribers ? DeliveryProblem.Cause.NO_SUBSCRIBERS : DeliveryProblem.Cause.REJECTED, event);
+    }
+
+    /** Counts delivered messages that the remote has passed on to nobody. */
+    public void countNoSubscribers(int messages) {
+        context.sending().noSubscribers().add(messages);
     }
 
     public void countRetries(Reason reason, long messages) {

@@ -23,6 +23,8 @@ public record DeliveryProblem(Cause cause, String text) {
         CERTIFICATE_UNTRUSTED,
         /** The remote responds to a message with an error. */
         REJECTED,
+        /** The remote has no subscriber for a message, and {@code subscriber_wait_s} has not ended. */
+        NO_SUBSCRIBERS,
         /** Messages have no valid topic at the remote, and the dead letters have no room for them. */
         INVALID_TOPIC,
         /** Another client uses the same client ID. */

@@ -75,6 +75,8 @@ final class ParkedTopics {
     /** The offsets of parked messages that are replayed or resent, and so must not replace an earlier one. */
     private final Set<Long> outOfOrder = new HashSet<>();
 
+    private final ArrivalIntervals arrivals = new ArrivalIntervals(this::dropHeld, this::sendHeld);
+
     private int parkedCount;
 
     /** Messages that are being read again or are {@link #ready}. */
@@ -107,11 +109,11 @@ final class ParkedTopics {
 
     /** The messages held as offsets. */
     int waiting() {
-        return parkedCount;
+        return parkedCount + arrivals.size();
     }
 
     int size() {
-        return parkedCount + fetched;
+        return waiting() + fetched;
     }
 
     boolean contains(String topic) {
@@ -142,6 +144,7 @@ final class ParkedTopics {
 
     /** Ends all back-offs. A topic interval that has not passed begins a new delay. */
     void endDelays() {
+        arrivals.endAll();
         List.copyOf(parked.values()).forEach(Parked::endDelay);
     }
 
@@ -172,6 +175,11 @@ final class ParkedTopics {
 
     /** Parks a message that may not be sent yet, and returns whether it did. */
     boolean parkIfBlocked(StoredMessage message) {
+        long arrivalInterval = settings.get().arrivalInterval().toMillis();
+        if (arrivalInterval > 0 && arrivals.hold(message, arrivalInterval)) {
+            memory.release(message.message().weight());
+            return true;
+        }
         String topic = message.message().topic();
         Parked blocked = parked.get(topic);
         if (blocked != null) {
@@ -196,6 +204,28 @@ final class ParkedTopics {
         return waits;
     }
 
+    /** Whether a message waits for the end of an interval that is measured by arrival. */
+    boolean hasHeld() {
+        return arrivals.size() > 0;
+    }
+
+    /** Sends the held messages whose interval has ended. All stored messages must have been read. */
+    void endArrivalIntervals(long nowMillis) {
+        arrivals.caughtUp(nowMillis, settings.get().arrivalInterval().toMillis());
+    }
+
+    private void dropHeld(ArrivalIntervals.Held held) {
+        attempts.forget(held.offset());
+        queue.settle(held.offset(), Settlement.dropped(DropReason.TOPIC_INTERVAL));
+    }
+
+    private void sendHeld(ArrivalIntervals.Held held) {
+        Parked topic = parked.computeIfAbsent(held.topic(), Parked::new);
+        recallable.remove(topic);
+        topic.add(held.offset(), held.weight());
+        topic.resume();
+    }
+
     private void recordIfOutOfOrder(StoredMessage message) {
         if (Append.isReplayed(message.key()) || Append.isResent(message.key())) {
             outOfOrder.add(message.offset());
@@ -211,7 +241,7 @@ final class ParkedTopics {
 
     void startInterval(StoredMessage sent, long nowNanos) {
         String topic = sent.message().topic();
-        intervals.sent(topic, settings.get().topicInterval(), nowNanos);
+        intervals.sent(topic, settings.get().sendingInterval(), nowNanos);
         Duration interval = retainedInterval(sent);
         if (!interval.isZero()) {
             retainedIntervals.sent(topic, interval, nowNanos);
@@ -236,7 +266,7 @@ final class ParkedTopics {
     }
 
     private long untilInterval(String topic) {
-        return intervals.remaining(topic, settings.get().topicInterval(), loop.nanoTime());
+        return intervals.remaining(topic, settings.get().sendingInterval(), loop.nanoTime());
     }
 
     /** A message no longer blocks its topic. */
@@ -275,6 +305,8 @@ final class ParkedTopics {
             parked.remove(free.topic);
             topics.add(free.topic);
             from = Math.min(from, free.deferredFrom);
+            // The end of its interval must not let it overtake the deferred messages.
+            arrivals.giveBack(free.topic, held -> queue.defer(held.offset()));
         }
         recallable.clear();
         for (Iterator<StoredMessage> messages = readAhead.iterator(); messages.hasNext(); ) {
@@ -297,6 +329,7 @@ final class ParkedTopics {
         due.clear();
         awaitingSlot.clear();
         outOfOrder.clear();
+        arrivals.rewound();
         recallable.clear();
         parkedCount = 0;
         fetched = 0;
@@ -359,7 +392,7 @@ final class ParkedTopics {
             boolean latest = settings.get().queue().keep() == Keep.LATEST;
             while (waiting.size() > 1
                     && !outOfOrder.contains(waiting.lastKey())
-                    && (latest || !settings.get().topicInterval().isZero())) {
+                    && (latest || !settings.get().sendingInterval().isZero())) {
                 long offset = waiting.pollFirstEntry().getKey();
                 outOfOrder.remove(offset);
                 parkedCount--;

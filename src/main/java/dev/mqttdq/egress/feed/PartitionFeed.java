@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
@@ -217,6 +218,23 @@ public final class PartitionFeed {
 
     public boolean hasNext() {
         return parked.hasReady() || (!readAhead.isEmpty() && !isHeadHeldBack());
+    }
+
+    /**
+     * Ends the topic intervals that are measured by arrival. While a backlog is read, the arrival times of its messages
+     * do that instead.
+     *
+     * @param nowMillis by the message clock
+     * @return whether a message still waits for the end of its interval
+     */
+    public boolean endArrivalIntervals(LongSupplier nowMillis) {
+        if (parked.hasHeld() && readAhead.isEmpty()) {
+            PartitionSnapshot stored = queue.snapshot();
+            if (stored.buffered() <= stored.deferred()) {
+                parked.endArrivalIntervals(nowMillis.getAsLong());
+            }
+        }
+        return parked.hasHeld();
     }
 
     /** Reduces a number of messages to read if the recent ones were large. */

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadLetters receives undeliverable messages
  * @param node the name of this instance in a cluster; null otherwise
  * @param exhaustedByCloses counts the messages whose last allowed attempt ended with the connection
+ * @param noSubscribers counts the messages that were delivered with the reason code "No matching subscribers"
  * @param batches receives the figures of each batch that is sent
  * @param systemClock for the times that the remote sees
  * @param delivered receives each delivered message, in order per topic
@@ -36,6 +37,7 @@ public record SendingContext(
         RemoteLinks links,
         LongAdder bytesSent,
         LongAdder exhaustedByCloses,
+        LongAdder noSubscribers,
         SendGate gate,
         Consumer<BatchStats> batches,
         InstantSource systemClock,

@@ -8,6 +8,7 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to send one stored message. Belongs to the connector's loop.
@@ -26,8 +27,17 @@ public final class Delivery extends Transmission {
     }
 
     @Override
+    public void accept(@Nullable RemoteException rejection) {
+        boolean waits = rejection == null && hadNoSubscribers() && sender.waitsForSubscriber(this);
+        super.accept(waits ? RemoteException.noSubscribers() : rejection);
+    }
+
+    @Override
     public void settle() {
         resolve();
+        if (hadNoSubscribers()) {
+            sender.outcomes().countNoSubscribers(1);
+        }
         sender.outcomes().published(feed, message, sentAtNanos());
     }
 

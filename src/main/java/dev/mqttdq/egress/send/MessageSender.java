@@ -8,7 +8,9 @@ import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
+import dev.mqttdq.egress.retry.SubscriberWait;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClosePolicy.Action;
 import dev.mqttdq.mqtt.packet.Connack;
@@ -39,6 +41,8 @@ public final class MessageSender extends Sender<Delivery> {
 
     private static final long SLOT_CHECK_NANOS = Duration.ofMillis(250).toNanos();
 
+    private static final long MIN_INTERVAL_CHECK_NANOS = Duration.ofMillis(10).toNanos();
+
     /** The status reports that messages are sent one at a time only if that lasts this long. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -47,6 +51,7 @@ public final class MessageSender extends Sender<Delivery> {
             "the connection has closed repeatedly with the same messages in flight, so they are sent one at a time to find out whether one is the cause");
 
     private final AcceptedTopics acceptedTopics;
+    private final SubscriberWait subscriberWait;
     private boolean downgradeLogged;
 
     /** The retry of a parked topic. Nothing follows it until its result. */
@@ -61,6 +66,7 @@ public final class MessageSender extends Sender<Delivery> {
     public MessageSender(Parts parts, BridgeSettings settings) {
         super(parts, settings);
         acceptedTopics = hangUps.acceptedTopics();
+        subscriberWait = new SubscriberWait(settings.subscriberWait());
         nextSlotCheckNanos = now();
     }
 
@@ -70,6 +76,7 @@ public final class MessageSender extends Sender<Delivery> {
         downgradeLogged &= moved;
         connected = true;
         acceptedTopics.connected(now());
+        subscriberWait.connected(moved, now());
     }
 
     @Override
@@ -98,12 +105,21 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     protected void fill(PublishingConnection connection, ConnectorState state, boolean publishing) {
+        subscriberWait.advance(now());
         if (publishing) {
             resumeParkedTopic();
             fillWindow(connection);
+            feeds.forEach(this::endArrivalIntervals);
         }
         if (window.awaitsOnlyConfirmation() && isBlockedByQos0(state)) {
             connection.confirmQos0();
+        }
+    }
+
+    private void endArrivalIntervals(PartitionFeed feed) {
+        if (feed.endArrivalIntervals(context.runtime().messageClock()::millis)) {
+            long tenth = settings.arrivalInterval().toNanos() / 10;
+            pump.runWithin(Duration.ofNanos(Math.max(tenth, MIN_INTERVAL_CHECK_NANOS)));
         }
     }
 
@@ -248,8 +264,12 @@ public final class MessageSender extends Sender<Delivery> {
 
     /** Returns whether the feed had a message, sent or not. */
     private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
-        StoredMessage stored = feed.hasNext() && flow.acquire(now) ? feed.next() : null;
+        if (!feed.hasNext() || !flow.acquire(now)) {
+            return false;
+        }
+        StoredMessage stored = feed.next();
         if (stored == null) {
+            flow.returnPermit();
             return false;
         }
         if (!hasFewParkedTopics() && parkIfRisky(feed, stored, now)) {
@@ -307,6 +327,18 @@ public final class MessageSender extends Sender<Delivery> {
             retry = delivery;
         }
         return delivery;
+    }
+
+    /**
+     * Whether a delivery that has reached no subscriber is retried. The remote keeps a retained message anyway, and the
+     * last allowed attempt counts as delivered, so that waiting makes no dead letter.
+     */
+    boolean waitsForSubscriber(Delivery delivery) {
+        OutboundPublish publish = delivery.publish();
+        if (!subscriberWait.isActive() || publish.qos() != Qos.AT_LEAST_ONCE || publish.retain()) {
+            return false;
+        }
+        return settings.maxPublishRetries() < 0 || delivery.number() < settings.maxPublishRetries();
     }
 
     private Outgoing outgoing(PartitionFeed feed, StoredMessage stored, PublishingConnection connection) {

@@ -33,7 +33,8 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
     private final OutboundPublish publish;
     private final LinkShare.Sent sent;
     private final int number;
-    private final PublishExchange exchange = new PublishExchange(this::transferred);
+    private boolean noSubscribers;
+    private final PublishExchange exchange = new PublishExchange(this::transferred, () -> noSubscribers = true);
     private State state = State.CREATED;
     private boolean onLink = true;
     private boolean writtenQos0;
@@ -61,6 +62,11 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
 
     public final long sentAtNanos() {
         return sent.atNanos();
+    }
+
+    /** Whether the remote has accepted it with the reason code "No matching subscribers". */
+    public final boolean hadNoSubscribers() {
+        return noSubscribers;
     }
 
     /** Whether only the second half of a QoS 2 exchange is missing. */

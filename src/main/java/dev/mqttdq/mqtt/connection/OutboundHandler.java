@@ -159,6 +159,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
                 if (alias != null && code < ReasonCodes.FIRST_ERROR) {
                     alias.establish();
                 }
+                reportIfNoSubscribers(exchange, code);
                 result.accept(RemoteException.ofReasonCode(code));
             });
             return;
@@ -176,6 +177,12 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
         if (written - lastRequestEnd >= MAX_BYTES_WITHOUT_REQUEST && confirmer.canRequest()) {
             requestConfirmation();
+        }
+    }
+
+    private static void reportIfNoSubscribers(PublishExchange exchange, int code) {
+        if (code == ReasonCodes.NO_MATCHING_SUBSCRIBERS) {
+            exchange.onNoSubscribers.run();
         }
     }
 
@@ -380,6 +387,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         } else {
             request.exchange.released = true;
             confirm(request.end);
+            reportIfNoSubscribers(request.exchange, code);
             request.exchange.onTransferred.run();
             reply(MqttMessageType.PUBREL, Packets.packetId(message));
             request.end = written;

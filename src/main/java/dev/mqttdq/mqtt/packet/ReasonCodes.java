@@ -6,6 +6,7 @@ import java.util.Set;
 /** Reason codes of MQTT 5.0 (section 2.4) and return codes of MQTT 3.1.1 (section 3.2.2.3) in words. */
 public final class ReasonCodes {
 
+    public static final int NO_MATCHING_SUBSCRIBERS = 0x10;
     public static final int FIRST_ERROR = 0x80;
     static final int BANNED = 0x8a;
     public static final int SESSION_TAKEN_OVER = 0x8e;

@@ -79,6 +79,12 @@ public class RemoteException extends RuntimeException {
                         Reason.REASON_CODE, code, "refused with " + ReasonCodes.describe(code), Kind.OTHER);
     }
 
+    /** The broker has accepted a message and delivered it to nobody, which the sender treats as a rejection. */
+    public static RemoteException noSubscribers() {
+        return new RemoteException(
+                Reason.REASON_CODE, ReasonCodes.NO_MATCHING_SUBSCRIBERS, "received by no subscriber", Kind.OTHER);
+    }
+
     /** The broker sent a CONNACK with an error code. */
     public static RemoteException connectRefused(int code) {
         String cause = code >= ReasonCodes.FIRST_ERROR ? ReasonCodes.describe(code) : ReasonCodes.describeLegacy(code);

@@ -80,6 +80,7 @@ class DeliveryTest {
                     new RemoteLinks(),
                     new LongAdder(),
                     new LongAdder(),
+                    new LongAdder(),
                     SendGate.OPEN,
                     stats -> {},
                     InstantSource.system(),

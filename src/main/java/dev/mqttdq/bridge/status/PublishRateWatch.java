@@ -1,0 +1,94 @@
+package dev.mqttdq.bridge.status;
+
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.status.WarningKind;
+import dev.mqttdq.status.WarningRegistry;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Reports a {@code max_publish_rate} that is too low for the input, and a long backlog that will be sent without one.
+ * Thread-safe.
+ */
+public final class PublishRateWatch {
+
+    /** What mosquitto queues for a subscriber by default. */
+    private static final int HARMLESS_BACKLOG = 1_000;
+
+    private static final long SAMPLE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** They span five minutes. */
+    private static final int SAMPLES = 6;
+
+    /** Below this share of the rate, another limit holds the bridge back, such as a byte rate. */
+    private static final double SATURATED = 0.9;
+
+    private record Sample(long atNanos, long packets, long backlog) {}
+
+    private final WarningRegistry warnings;
+    private final LongSupplier nanoTime;
+
+    /** The latest consecutive samples at a rate limit, oldest first. */
+    private final List<Sample> samples = new ArrayList<>();
+
+    public PublishRateWatch(WarningRegistry warnings, LongSupplier nanoTime) {
+        this.warnings = warnings;
+        this.nanoTime = nanoTime;
+    }
+
+    /** @param waiting the messages that wait for a connection or a resume */
+    public void sampleOutage(BridgeSettings settings, long waiting) {
+        boolean paced = settings.maxPublishRate() > 0 || settings.batch().receipts();
+        if (paced || waiting <= HARMLESS_BACKLOG) {
+            warnings.clear(WarningKind.UNLIMITED_DRAIN);
+            return;
+        }
+        warnings.raise(
+                WarningKind.UNLIMITED_DRAIN,
+                "the backlog will be sent at full speed, and the remote may drop what its subscribers cannot keep up with",
+                "Set max_publish_rate below the rate of the slowest subscriber; it applies without a restart");
+    }
+
+    /**
+     * @param rate {@code max_publish_rate}
+     * @param limited whether any rate limit holds messages back now
+     * @param packets a counter of the packets to which the rate applies
+     */
+    public synchronized void sampleLimit(double rate, boolean limited, long packets, long backlog) {
+        Sample last = new Sample(nanoTime.getAsLong(), packets, backlog);
+        if (!samples.isEmpty() && last.atNanos - samples.get(samples.size() - 1).atNanos < SAMPLE_NANOS) {
+            return;
+        }
+        if (rate == 0 || !limited) {
+            reset();
+            return;
+        }
+        samples.add(last);
+        if (samples.size() < SAMPLES) {
+            return;
+        }
+        Sample middle = samples.get(SAMPLES / 2);
+        Sample first = samples.remove(0);
+        // A single burst raises the backlog in only one half of the period.
+        boolean grows = first.backlog < middle.backlog && middle.backlog < last.backlog;
+        double allowed = rate * (last.atNanos - first.atNanos) / 1e9;
+        if (grows && last.packets - first.packets >= Math.floor(SATURATED * allowed)) {
+            warnings.raise(
+                    WarningKind.PUBLISH_RATE_TOO_LOW,
+                    "the backlog has grown for five minutes at max_publish_rate = "
+                            + BigDecimal.valueOf(rate).stripTrailingZeros().toPlainString(),
+                    "Raise max_publish_rate above the average input rate, or forward fewer messages");
+        } else {
+            warnings.clear(WarningKind.PUBLISH_RATE_TOO_LOW);
+        }
+    }
+
+    /** Forgets the samples, and ends the warning of a low rate. */
+    public synchronized void reset() {
+        samples.clear();
+        warnings.clear(WarningKind.PUBLISH_RATE_TOO_LOW);
+    }
+}

@@ -1,0 +1,172 @@
+package dev.mqttdq.egress.feed;
+
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.StoredMessage;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Thins the messages of a partition by their arrival times, as they are read. The first message of a topic begins an
+ * interval, and passes. The latest of the others is <em>held</em>, until a newer one replaces it or the interval ends.
+ * Only a later message of its topic ever drops a message. Belongs to the connector's loop.
+ *
+ * <p>The intervals survive a rewind, or each reconnect would send one more message per topic.
+ */
+final class ArrivalIntervals {
+
+    /** Further topics are not thinned. Held messages must never fill the feed, or no interval would end. */
+    private static final int MAX_TOPICS = 20_000;
+
+    private static final long NONE = -1;
+
+    record Held(String topic, long offset, int weight) {}
+
+    private static final class Interval {
+        final String topic;
+        final long startMillis;
+
+        @Nullable
+        Held held;
+
+        /** The offset of a held message that is back in the store, and is held again when it is read. */
+        long returnedOffset = NONE;
+
+        Interval(String topic, long startMillis) {
+            this.topic = topic;
+            this.startMillis = startMillis;
+        }
+    }
+
+    private final Consumer<Held> drop;
+    private final Consumer<Held> send;
+    private final Map<String, Interval> byTopic = new HashMap<>();
+    private final NavigableSet<Interval> byStart =
+            new TreeSet<>(Comparator.<Interval>comparingLong(interval -> interval.startMillis)
+                    .thenComparing(interval -> interval.topic));
+
+    /** The highest offset that has been read. A message that is read again has passed before, or was held. */
+    private long lastOffset = NONE;
+
+    private int heldCount;
+
+    ArrivalIntervals(Consumer<Held> drop, Consumer<Held> send) {
+        this.drop = drop;
+        this.send = send;
+    }
+
+    /** The number of held messages. */
+    int size() {
+        return heldCount;
+    }
+
+    /** Returns whether the message is held. Otherwise it is sent. */
+    boolean hold(StoredMessage stored, long intervalMillis) {
+        if (Append.isReplayed(stored.key()) || Append.isResent(stored.key())) {
+            return false;
+        }
+        String topic = stored.message().topic();
+        long arrival = stored.message().arrivedAtMillis();
+        boolean isNew = stored.offset() > lastOffset;
+        if (isNew) {
+            lastOffset = stored.offset();
+            endIfClockWentBack(arrival, intervalMillis);
+            // The delay lets a regular topic replace its held message, which would have to be read again.
+            endUntil(arrival - intervalMillis, intervalMillis);
+        }
+        Interval current = byTopic.get(topic);
+        if (current != null && current.held != null && current.held.offset < stored.offset()) {
+            release(current, drop);
+        }
+        if (current != null && belongsTo(current, stored, isNew, intervalMillis)) {
+            current.held = new Held(topic, stored.offset(), stored.message().weight());
+            current.returnedOffset = NONE;
+            heldCount++;
+            return true;
+        }
+        if (isNew) {
+            begin(topic, arrival);
+        }
+        return false;
+    }
+
+    private static boolean belongsTo(Interval interval, StoredMessage stored, boolean isNew, long intervalMillis) {
+        if (isNew) {
+            return stored.message().arrivedAtMillis() < interval.startMillis + intervalMillis;
+        }
+        return stored.offset() == interval.returnedOffset;
+    }
+
+    private void begin(String topic, long startMillis) {
+        Interval ended = byTopic.remove(topic);
+        if (ended != null) {
+            byStart.remove(ended);
+        }
+        if (byTopic.size() < MAX_TOPICS) {
+            Interval interval = new Interval(topic, startMillis);
+            byTopic.put(topic, interval);
+            byStart.add(interval);
+        }
+    }
+
+    /** All messages have been read, so the present time ends intervals. */
+    void caughtUp(long nowMillis, long intervalMillis) {
+        endIfClockWentBack(nowMillis, intervalMillis);
+        endUntil(nowMillis, intervalMillis);
+    }
+
+    /** Otherwise the topics would be silent until the clock has caught up. */
+    private void endIfClockWentBack(long millis, long intervalMillis) {
+        if (!byStart.isEmpty() && byStart.last().startMillis > millis + intervalMillis) {
+            endAll();
+        }
+    }
+
+    /** A held message is sent at the end of its interval, and begins the next one. */
+    private void endUntil(long millis, long intervalMillis) {
+        while (!byStart.isEmpty() && byStart.first().startMillis + intervalMillis <= millis) {
+            Interval ended = byStart.first();
+            byStart.remove(ended);
+            byTopic.remove(ended.topic);
+            if (ended.held != null) {
+                begin(ended.topic, ended.startMillis + intervalMillis);
+                release(ended, send);
+            }
+        }
+    }
+
+    /** Sends all held messages. */
+    void endAll() {
+        byStart.forEach(interval -> release(interval, send));
+        byStart.clear();
+        byTopic.clear();
+    }
+
+    /** All held messages are back in the store. */
+    void rewound() {
+        if (heldCount > 0) {
+            byStart.forEach(interval -> release(interval, held -> interval.returnedOffset = held.offset));
+        }
+    }
+
+    /** Gives up the held message of a topic, if it has one. The action must return it to the store. */
+    void giveBack(String topic, Consumer<Held> action) {
+        Interval interval = byTopic.get(topic);
+        if (interval != null) {
+            release(interval, action.andThen(held -> interval.returnedOffset = held.offset));
+        }
+    }
+
+    private void release(Interval interval, Consumer<Held> action) {
+        Held held = interval.held;
+        if (held != null) {
+            interval.held = null;
+            heldCount--;
+            action.accept(held);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package dev.mqttdq.egress.retry;
+
+import java.time.Duration;
+
+/**
+ * The period after a connect in which a connector retries messages that have no subscriber. It ends, because some
+ * topics never get one. Only connected time counts. Belongs to the connector's loop.
+ */
+public final class SubscriberWait {
+
+    /**
+     * The longest back-off. It must pass after a wait before a connect begins the next one, or a flapping link would
+     * never settle a topic without subscribers.
+     */
+    private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final long waitNanos;
+
+    /** The connected time since the current wait began. */
+    private long elapsedNanos;
+
+    private long countedAtNanos;
+
+    public SubscriberWait(Duration wait) {
+        waitNanos = wait.toNanos();
+    }
+
+    /** @param moved whether the connector only changed to another connection to the same server */
+    public void connected(boolean moved, long nowNanos) {
+        if (!moved && elapsedNanos > waitNanos + PAUSE_NANOS) {
+            elapsedNanos = 0;
+        }
+        countedAtNanos = nowNanos;
+    }
+
+    /** Call it periodically while connected. */
+    public void advance(long nowNanos) {
+        elapsedNanos += nowNanos - countedAtNanos;
+        countedAtNanos = nowNanos;
+    }
+
+    public boolean isActive() {
+        return elapsedNanos < waitNanos;
+    }
+}

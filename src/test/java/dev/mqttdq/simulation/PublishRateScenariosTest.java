@@ -1,0 +1,125 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.status.Warning;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the status says of a {@code max_publish_rate} that is missing or too low. */
+class PublishRateScenariosTest {
+
+    private static final String UNLIMITED = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
+            """;
+    private static final String LIMITED = UNLIMITED + "bridges.up.max_publish_rate = 2\n";
+
+    private ScriptedSite site;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @Test
+    void aLongBacklogGetsAHintThatChangesNoStatusUntilARateIsSet() {
+        site.start(UNLIMITED);
+        site.uplink.setState(Link.State.REFUSING);
+        publish(1_000);
+        BridgeSnapshot before = site.bridge("up");
+        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+
+        publish(1);
+
+        assertThat(warningKinds()).contains("unlimited_drain");
+        assertThat(site.bridge("up").statusReason()).isEqualTo(before.statusReason());
+        site.reload(LIMITED);
+        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+    }
+
+    @Test
+    void batchesWithReceiptsNeedNoHint() {
+        site.start(UNLIMITED + "bridges.up.batch { topic = b, receipts = true }");
+        site.uplink.setState(Link.State.REFUSING);
+
+        publish(1_001);
+
+        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+    }
+
+    @Test
+    void anInputAboveTheRateIsReportedAfterFiveMinutesUntilTheRateIsRaised() {
+        site.start(LIMITED);
+
+        assertThat(isAlwaysOk(3, 4 * 60)).isTrue();
+        isAlwaysOk(3, 3 * 60);
+
+        assertThat(site.bridge("up").statusReason()).contains("grown for five minutes at max_publish_rate = 2");
+        assertThat(site.bridge("up").advice()).startsWith("Raise max_publish_rate");
+        site.reload(UNLIMITED + "bridges.up.max_publish_rate = 4");
+        assertThat(isAlwaysOk(3, 10 * 60)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aBacklogThatShrinksAtTheRateIsNotReported(int inputPerSecond) {
+        site.start(LIMITED);
+        isAlwaysOk(inputPerSecond, 4 * 60);
+
+        publish(1_500);
+
+        assertThat(isAlwaysOk(inputPerSecond, 10 * 60)).isTrue();
+    }
+
+    @Test
+    void aBacklogThatGrowsBehindAByteRateIsNotBlamedOnTheSetting() {
+        site.start(UNLIMITED + "bridges.up.max_publish_rate = 20, remotes.cloud.max_bytes_per_second = 1KB");
+
+        for (int second = 0; second < 8 * 60; second++) {
+            site.local.publish("a/1", "x".repeat(2_000));
+            site.run(ofSeconds(1));
+            assertThat(warningKinds()).doesNotContain("publish_rate_too_low");
+        }
+    }
+
+    /** Publishes steadily, and reads the status each second, as the service does periodically. */
+    private boolean isAlwaysOk(int perSecond, int seconds) {
+        boolean ok = true;
+        for (int second = 0; second < seconds; second++) {
+            for (int i = 0; i < perSecond; i++) {
+                site.local.publish("a/" + i, "21.5");
+            }
+            site.run(ofSeconds(1));
+            ok &= site.bridge("up").status() == BridgeStatus.OK;
+        }
+        return ok;
+    }
+
+    private void publish(int count) {
+        for (int i = 0; i < count; i++) {
+            site.local.publish("a/1", "21.5");
+        }
+        site.run(ofSeconds(10));
+    }
+
+    private List<String> warningKinds() {
+        return site.bridge("up").sourceReport().warnings().stream()
+                .map(Warning::kind)
+                .toList();
+    }
+}

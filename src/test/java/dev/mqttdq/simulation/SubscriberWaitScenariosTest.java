@@ -1,0 +1,183 @@
+package dev.mqttdq.simulation;
+
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeFinding;
+import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.ModelBroker.Publication;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A remote broker that returns before its subscriber. */
+class SubscriberWaitScenariosTest {
+
+    private static final String PLAIN = """
+            defaults = v2
+            bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
+            """;
+    private static final String WAITING = PLAIN + "bridges.up.subscriber_wait_s = 120\n";
+
+    private ScriptedSite site;
+    private Predicate<String> subscribed = topic -> true;
+    private int unheardPackets;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        site = new ScriptedSite(directory);
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+                if (subscribed.test(message.topic())) {
+                    return Verdict.ACCEPT;
+                }
+                unheardPackets++;
+                return Verdict.NO_SUBSCRIBERS;
+            }
+        });
+    }
+
+    @AfterEach
+    void close() {
+        site.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "remotes.cloud.connections = 1", "bridges.up.max_publish_rate = 50"})
+    void aLateSubscriberGetsTheWholeBacklogInOrder(String more) {
+        startAndLoseTheRemote(WAITING + more);
+        List<String> backlog = publish("a/1", 500);
+
+        returnFor(60);
+        subscribed = topic -> true;
+        site.run();
+
+        assertThat(site.cloud.values("a/1")).containsExactlyElementsOf(backlog);
+        assertThat(site.bridge("up").counts().noSubscribers()).isZero();
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void theStatusNamesTheWait() {
+        startAndLoseTheRemote(WAITING);
+        publish("a/1", 10);
+
+        returnFor(60);
+
+        assertThat(site.bridge("up").findings()).map(BridgeFinding::kind).containsExactly("awaiting_subscriber");
+        assertThat(site.bridge("up").statusReason()).contains("a/1 was received by no subscriber");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", "remotes.cloud.connections = 1", "bridges.up.remote_qos = 2", "bridges.up.batch.topic = b"})
+    void withoutTheSettingTheMessagesAreCounted(String more) {
+        startAndLoseTheRemote(PLAIN + more);
+        publish("a/1", 500);
+
+        returnFor(60);
+
+        assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(500);
+        assertThat(site.bridge("up").counts().publish()).isEqualTo(500);
+    }
+
+    @Test
+    void aTopicThatNeverHasASubscriberDelaysNoOtherAndIsSettledAfterTheWait() {
+        startAndLoseTheRemote(WAITING + "bridges.up.buffer_pool_size = 1");
+        subscribed = "a/heard"::equals;
+        publish("a/unheard", 100);
+        publish("a/heard", 100);
+
+        returnFor(10);
+        assertThat(site.cloud.values("a/heard")).hasSize(100);
+        site.run(ofMinutes(3));
+
+        assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(100);
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void aFlappingLinkPilesUpNoBacklog() {
+        subscribed = topic -> false;
+        site.start(WAITING);
+
+        for (int cut = 0; cut < 120; cut++) {
+            publish("a/1", 1);
+            site.run(ofSeconds(30));
+            site.uplink.cut();
+        }
+
+        assertThat(site.bridge("up").counts().publish()).isGreaterThan(105);
+        assertThat(unheardPackets).isLessThan(1_000);
+    }
+
+    @Test
+    void timeWithoutAConnectionDoesNotUseUpTheWait() {
+        startAndLoseTheRemote(WAITING);
+        List<String> backlog = publish("a/1", 10);
+        returnFor(20);
+        site.uplink.setState(Link.State.REFUSING);
+        site.run(ofHours(1));
+
+        returnFor(30);
+        subscribed = topic -> true;
+        site.run();
+
+        assertThat(site.cloud.values("a/1")).containsExactlyElementsOf(backlog);
+    }
+
+    @Test
+    void theLastAllowedAttemptMakesNoDeadLetter() {
+        startAndLoseTheRemote(WAITING + "bridges.up.max_publish_retries = 3");
+        publish("a/1", 1);
+
+        returnFor(60);
+
+        assertThat(unheardPackets).isEqualTo(3);
+        assertThat(site.bridge("up").counts().drop()).isZero();
+        assertThat(site.bridge("up").counts().noSubscribers()).isOne();
+    }
+
+    @Test
+    void aRetainedMessageDoesNotWait() {
+        startAndLoseTheRemote(WAITING + "bridges.up.restore_retained = false");
+        site.local.retain(1, "a/state", "on");
+
+        returnFor(20);
+
+        assertThat(unheardPackets).isOne();
+        assertThat(site.bridge("up").counts().publish()).isOne();
+    }
+
+    /** The wait after the first connect has long ended. */
+    private void startAndLoseTheRemote(String settings) {
+        site.start(settings);
+        site.run(ofMinutes(5));
+        site.uplink.setState(Link.State.REFUSING);
+        subscribed = topic -> false;
+        site.run(ofSeconds(5));
+    }
+
+    private void returnFor(int seconds) {
+        site.run(ofSeconds(5));
+        site.uplink.setState(Link.State.UP);
+        site.run(ofSeconds(seconds));
+    }
+
+    private List<String> publish(String topic, int count) {
+        List<String> values =
+                IntStream.range(0, count).mapToObj(Integer::toString).toList();
+        values.forEach(value -> site.local.publish(topic, value));
+        return values;
+    }
+}
