@@ -57,9 +57,7 @@ final class BatchRelay {
                     topic,
                     qos,
                     payload,
-                    batch.messages().stream()
-                            .map(message -> ledger.of(message.payload()))
-                            .toList());
+                    batch.messages().stream().map(ledger::ofBatch).toList());
         } catch (InvalidBatchException e) {
             throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
         }

@@ -1,10 +1,12 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.simulation.Reach.Event;
 import dev.mqttdq.simulation.Reach.Invariant;
 import dev.mqttdq.store.engine.PartitionLog;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -12,11 +14,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -42,6 +44,8 @@ final class Ledger {
 
     /** The longest back-off before a failed write is retried. */
     private static final Duration STORAGE_RECOVERY = Duration.ofSeconds(31);
+
+    private static final byte[] TIME_PREFIX = ("{\"" + Message.TIME_FIELD + "\":").getBytes(StandardCharsets.UTF_8);
 
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
 
@@ -121,28 +125,65 @@ final class Ledger {
 
     Message of(byte[] payload) {
         Message message = find(payload, payload.length);
-        byte[] original = payload[payload.length - 1] == '}' ? unwrap(message, payload) : payload;
+        byte[] original = hasTime(payload) ? withoutTime(message, payload) : payload;
         require(Arrays.equals(original, message.payload()), "the payload of %s is damaged", message);
         return message;
     }
 
-    /** Reverses {@code arrival_wrap}. A message that was stored once must always have the same time. */
-    private byte[] unwrap(Message message, byte[] payload) {
-        reach.occurred(Event.WRAPPED_PAYLOAD);
-        JsonNode wrapped = JsonMapper.shared().readTree(payload);
-        String time = wrapped.required(Message.TIME_FIELD).toString();
-        message.arrivalTime = Objects.requireNonNullElse(message.arrivalTime, time);
-        // A receiver adds its own time if an edit has removed the sender's setting.
-        boolean mayDiffer = message.writes - message.replays > 1
-                || routes.apply(message.route).batched();
-        require(mayDiffer || time.equals(message.arrivalTime), "the arrival time of %s has changed", message);
-        JsonNode value = wrapped.required(Message.WRAP_FIELD);
-        if (value.isString()) {
-            return value.stringValue().getBytes(StandardCharsets.UTF_8);
-        }
-        // Parsing drops the white space before a number.
+    /** Reads a message of a batch. */
+    Message ofBatch(ApplicationMessage carried) {
+        Message message = of(carried.payload());
+        message.batchedWithoutTime |= !hasTime(carried.payload()) && carried.firstArrivalMillis(-1) == -1;
+        return message;
+    }
+
+    private static boolean hasTime(byte[] payload) {
+        int length = TIME_PREFIX.length;
+        return payload.length > length && Arrays.equals(payload, 0, length, TIME_PREFIX, 0, length);
+    }
+
+    /** Reverses {@code arrival_field} and {@code arrival_wrap}, and checks the time. */
+    private byte[] withoutTime(Message message, byte[] payload) {
+        JsonNode object = JsonMapper.shared().readTree(payload);
+        requireRightTime(message, object.required(Message.TIME_FIELD));
+        // The text keeps what parsing would drop, such as the white space before a number.
         String text = new String(payload, StandardCharsets.UTF_8);
-        return text.substring(text.lastIndexOf(':') + 1, text.length() - 1).getBytes(StandardCharsets.UTF_8);
+        String afterTime = text.substring(text.indexOf(',') + 1);
+        JsonNode value = object.get(Message.WRAP_FIELD);
+        if (value == null) {
+            reach.occurred(Event.STAMPED_OBJECT);
+            return ("{" + afterTime).getBytes(StandardCharsets.UTF_8);
+        }
+        reach.occurred(Event.WRAPPED_PAYLOAD);
+        String original = value.isString()
+                ? value.stringValue()
+                : afterTime.substring(afterTime.indexOf(':') + 1, afterTime.length() - 1);
+        return original.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** It must be a time at which the message was stored. Only without the sender's may a receiver use its own. */
+    private void requireRightTime(Message message, JsonNode time) {
+        long value = time.isString() ? Instant.parse(time.stringValue()).toEpochMilli() : time.longValue();
+        LongPredicate matches = millis -> value == millis || value == millis / 1000;
+        boolean right = message.arrivals.stream().anyMatch(matches::test)
+                || (message.batchedWithoutTime
+                        && message.receiverArrivals.stream().anyMatch(matches::test));
+        require(right, "%s has the time %s, but arrived at %s", message, time, message.arrivals);
+    }
+
+    /** A bridge stores it with this time, which may be ahead by a second to be distinct. */
+    void stamped(Message message, long arrivalMillis, boolean atReceiver) {
+        long now = scheduler.clock().millis();
+        long published = now
+                - Duration.ofNanos(scheduler.nanoTime() - message.publishedAt).toMillis()
+                - 1;
+        require(
+                arrivalMillis >= published && arrivalMillis <= now + 1_000,
+                "%s is stored at %d with the time %d",
+                message,
+                now,
+                arrivalMillis);
+        (atReceiver ? message.receiverArrivals : message.arrivals).add(arrivalMillis);
     }
 
     Counters counters(String route) {
@@ -217,6 +258,19 @@ final class Ledger {
         }
     }
 
+    /** A retained value is exempt, because its loss would count as an outdated state. */
+    boolean mayLackSubscriber(Message message) {
+        return routes.apply(message.route).hasLateSubscriber() && !message.isRetained() && !faults.isEmpty();
+    }
+
+    /** The bridge retries it during {@code subscriber_wait_s}, and otherwise counts it as delivered. */
+    void reachedNoSubscriber(Message message) {
+        reach.occurred(Event.NO_SUBSCRIBER);
+        message.handedOver = true;
+        message.excuse("the remote had no subscriber");
+        ordering.mayBeLate(message, "its subscriber appeared while later messages were in flight");
+    }
+
     void rejectionStillInTransit(Message message) {
         message.rejectedAt = scheduler.nanoTime();
     }
@@ -287,7 +341,9 @@ final class Ledger {
                 message);
     }
 
-    void receivedByListener(Message message) {
+    void receivedByListener(ApplicationMessage stored) {
+        Message message = of(stored.payload());
+        stamped(message, stored.arrivedAtMillis(), true);
         trace.add("the listener stored " + message);
         reach.occurred(Event.STORED_BY_LISTENER);
         require(receptions(Scenario.LISTENER).stored(message), "the listener stored %s twice", message);

@@ -17,12 +17,16 @@ import java.util.Random;
 final class LedgerPolicy implements BrokerPolicy {
     private static final int PACKET_TOO_LARGE = 0x95;
 
+    private static final Duration SUBSCRIBER_DELAY = Duration.ofSeconds(2);
+
     final BatchRelay batches;
     private final Scheduler scheduler;
     private final Ledger ledger;
 
     /** The messages whose rejection a one-way link has swallowed. */
     private final Map<ModelConnection, List<Message>> lostRejections = new HashMap<>();
+
+    private final Map<ModelConnection, Long> connectedAt = new HashMap<>();
 
     private final int rateLimit;
     private final Map<ModelConnection, Deque<Long>> publishTimes = new HashMap<>();
@@ -71,10 +75,26 @@ final class LedgerPolicy implements BrokerPolicy {
     }
 
     @Override
+    public Verdict onConnect(ModelConnection connection) {
+        connectedAt.put(connection, scheduler.nanoTime());
+        return Verdict.ACCEPT;
+    }
+
+    private boolean lacksSubscriber(ModelConnection connection, Publication publication) {
+        boolean reported = connection.v5 && publication.qos() == 1 && !publication.retain();
+        return reported
+                && scheduler.nanoTime() - connectedAt.get(connection) < SUBSCRIBER_DELAY.toNanos()
+                && ledger.mayLackSubscriber(read(publication));
+    }
+
+    @Override
     public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
         if (!isBatch(message.topic())) {
-            if (isMarker(message.topic()) || !read(message).poison) {
+            if (isMarker(message.topic())) {
                 return Verdict.ACCEPT;
+            }
+            if (!read(message).poison) {
+                return lacksSubscriber(connection, message) ? Verdict.NO_SUBSCRIBERS : Verdict.ACCEPT;
             }
             // The fault lasts for as long as the message is retried.
             ledger.faults.begins(Fault.POISON, Duration.ZERO);
@@ -107,6 +127,9 @@ final class LedgerPolicy implements BrokerPolicy {
             ledger.published(message);
             if (rejected) {
                 ledger.rejected(message);
+            }
+            if (verdict.equals(Verdict.NO_SUBSCRIBERS)) {
+                ledger.reachedNoSubscriber(message);
             }
             if (!connection.transport.reachesClient()) {
                 List<Message> lost = lostRejections.computeIfAbsent(connection, any -> new ArrayList<>());

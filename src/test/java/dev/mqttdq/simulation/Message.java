@@ -1,11 +1,12 @@
 package dev.mqttdq.simulation;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A published message and what has become of it. Its payload ends with its ID, which a bridge may wrap in JSON. */
+/** A published message and what has become of it. Its payload ends with its ID, or is JSON whose last string does. */
 final class Message {
 
     /** The last level of the topics on which devices publish with the retain flag. */
@@ -15,6 +16,9 @@ final class Message {
     static final String WRAP_FIELD = "values";
 
     private static final int ID_DIGITS = 8;
+
+    private static final String OBJECT = "{\"n\":\"%s%08d\"}";
+    private static final int MIN_OBJECT_BYTES = OBJECT.formatted("", 0).length();
 
     final int id;
     final String route;
@@ -58,9 +62,14 @@ final class Message {
     int rejections;
     int replays;
 
-    /** The first {@code arrival_field} with which it was seen; null until then. */
-    @Nullable
-    String arrivalTime;
+    /** The times with which its route has stored it. */
+    final List<Long> arrivals = new ArrayList<>();
+
+    /** The same at the receiver of a batched link. */
+    final List<Long> receiverArrivals = new ArrayList<>();
+
+    /** A batch has carried it without its arrival time. */
+    boolean batchedWithoutTime;
 
     boolean retainedAtDestination;
     int deliveries;
@@ -134,14 +143,24 @@ final class Message {
         this.route = route;
         this.topic = topic;
         this.qos = qos;
-        payload = new byte[Math.max(bytes, ID_DIGITS)];
-        Arrays.fill(payload, (byte) id);
-        byte[] digits = "%08d".formatted(id).getBytes(StandardCharsets.US_ASCII);
-        System.arraycopy(digits, 0, payload, payload.length - ID_DIGITS, ID_DIGITS);
+        payload = id % 3 == 2 && bytes >= MIN_OBJECT_BYTES ? object(id, bytes) : plain(id, bytes);
         this.poison = poison;
         this.publishedAt = publishedAt;
         waitingSince = publishedAt;
         contents = null;
+    }
+
+    private static byte[] object(int id, int bytes) {
+        return OBJECT.formatted("x".repeat(bytes - MIN_OBJECT_BYTES), id).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Binary or text, depending on the ID. */
+    private static byte[] plain(int id, int bytes) {
+        byte[] payload = new byte[Math.max(bytes, ID_DIGITS)];
+        Arrays.fill(payload, (byte) id);
+        byte[] digits = "%08d".formatted(id).getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(digits, 0, payload, payload.length - ID_DIGITS, ID_DIGITS);
+        return payload;
     }
 
     /** A batch or a receipt. The second level of its topic names the sender. */
@@ -172,8 +191,8 @@ final class Message {
 
     private static String digitsBefore(byte[] bytes, int end) {
         int last = end;
-        if (bytes[last - 1] == '}') {
-            last -= bytes[last - 2] == '"' ? 2 : 1;
+        while (last > ID_DIGITS && (bytes[last - 1] == '}' || bytes[last - 1] == '"')) {
+            last--;
         }
         return new String(bytes, last - ID_DIGITS, ID_DIGITS, StandardCharsets.US_ASCII);
     }

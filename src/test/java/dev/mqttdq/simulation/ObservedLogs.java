@@ -139,8 +139,7 @@ final class ObservedLogs implements LogStore {
             return CompletableFuture.failedFuture(observed.term.refusal());
         }
         if (host.equals(Scenario.LISTENER)) {
-            return observeAppends(
-                    observed, method, arguments, message -> ledger.receivedByListener(ledger.of(message.payload())));
+            return observeAppends(observed, method, arguments, ledger::receivedByListener);
         }
         if (observed.owner.startsWith(SideBridge.NAME)) {
             return observeAppends(observed, method, arguments, side::stored);
@@ -179,7 +178,11 @@ final class ObservedLogs implements LogStore {
                 : List.of();
         if (name.equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
             for (int i = 0; i < appended.size(); i++) {
-                String key = ((Append) ((List<?>) arguments[0]).get(i)).key();
+                Append append = (Append) ((List<?>) arguments[0]).get(i);
+                String key = append.key();
+                if (!Append.isReplayed(key)) {
+                    ledger.stamped(appended.get(i), append.message().arrivedAtMillis(), observed.isReceiver());
+                }
                 if (Append.isReplayed(key)) {
                     ledger.replayed(appended.get(i));
                 } else if (Append.isRestored(key)) {

@@ -51,6 +51,8 @@ final class Reach {
         OVERFLOW,
         DEAD_LETTER,
         WRAPPED_PAYLOAD,
+        STAMPED_OBJECT,
+        NO_SUBSCRIBER,
         GIVEN_UP,
         FAILED_APPEND,
         COMPLETE_REPLAY,

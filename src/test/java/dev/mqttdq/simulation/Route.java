@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessages of a queue
  * @param repeatsRetained whether retained messages are forwarded again at a subscribe
  * @param ordered false for a queue with several consumers
+ * @param hasLateSubscriber whether its destination has no subscriber just after a reconnect
  * @param host where its bridge or queue runs
  * @param receiver the bridge that unpacks its batches, on a host of the same name; null if it sends none
  */
@@ -32,6 +33,7 @@ record Route(
         boolean repeatsRetained,
         boolean ordered,
         boolean receipts,
+        boolean hasLateSubscriber,
         String host,
         @Nullable String receiver) {
 
@@ -55,6 +57,7 @@ record Route(
                 bridge.restoreRetained() || bridge.source().retainHandling() != 2,
                 true,
                 bridge.batch().receipts(),
+                !bridge.subscriberWait().isZero(),
                 host,
                 receiver);
     }
@@ -72,6 +75,7 @@ record Route(
                 false,
                 false,
                 consumers == 1 || queue.hasGroups(),
+                false,
                 false,
                 Scenario.MAIN_HOST,
                 null);
