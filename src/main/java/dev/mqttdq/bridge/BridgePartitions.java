@@ -96,6 +96,7 @@ final class BridgePartitions {
                         queue.keep() == Keep.LATEST ? Use.LATEST_OF_BRIDGE : Use.BRIDGE,
                         new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, maxAge))
                 .committingEvery(queue.commitInterval())
+                .compressing(queue.compress())
                 .waitingWhenFull(queue.whenFull() == StorageSettings.WhenFull.WAIT);
     }
 

@@ -68,7 +68,7 @@ final class ReplayTarget implements Replays.Target {
     public long backlogBytes() {
         return partitions.snapshots().stream()
                 .flatMap(List::stream)
-                .mapToLong(PartitionSnapshot::liveBytes)
+                .mapToLong(PartitionSnapshot::diskShare)
                 .sum();
     }
 

@@ -82,6 +82,11 @@ public final class BackOff {
         return new BackOff(Duration.ofMillis(100), STEADY, () -> 0);
     }
 
+    /** The back-off for compressing a segment, whose attempts may each write most of a file: 10 s to 1 h. */
+    public static BackOff ofCompression() {
+        return new BackOff(Duration.ofSeconds(10), Duration.ofHours(1), () -> 0);
+    }
+
     public Duration next() {
         failures++;
         return after(failures);

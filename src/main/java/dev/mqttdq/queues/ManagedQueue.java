@@ -49,6 +49,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     private final QueueContext context;
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings commonSettings;
+    private volatile boolean compresses;
     private final UnitState state;
 
     /** What is reported while the queue does not run. */
@@ -56,9 +57,11 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
     private volatile long lastDeadLetters;
 
-    ManagedQueue(QueueDefinition definition, CommonQueueSettings commonSettings, QueueContext context) {
+    ManagedQueue(
+            QueueDefinition definition, CommonQueueSettings commonSettings, boolean compresses, QueueContext context) {
         this.definition = definition;
         this.commonSettings = commonSettings;
+        this.compresses = compresses;
         this.context = context;
         Evictions evictions = new Evictions(() -> definition().settings(), context.nanoTime());
         counters = new QueueCounters(evictions);
@@ -91,6 +94,18 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     void renewSession(CommonQueueSettings next) {
         commonSettings = next;
         ifRunning(MessageQueue::renewSession);
+    }
+
+    /** Applies {@code queues.compress}, which needs no new session. */
+    void compress(boolean enabled) {
+        if (enabled != compresses) {
+            compresses = enabled;
+            ifRunning(MessageQueue::reconfigure);
+        }
+    }
+
+    boolean compresses() {
+        return compresses;
     }
 
     boolean isPaused() {
@@ -231,6 +246,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         return PartitionSettings.ofQueue(settings.lastValue(), true, limits)
                 .groupedBy(settings.groupLevels())
                 .waitingWhenFull(settings.waitsWhenFull())
+                .compressing(compresses)
                 .droppingExpired()
                 .reportingDepartures(settings.outcomeQueue() != null)
                 .preferring(Priority.of(settings, commonSettings.publisher()));

@@ -99,7 +99,12 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void register(QueueDefinition definition) {
-        ManagedQueue added = new ManagedQueue(definition, CommonQueueSettings.of(followed(), definition), context);
+        Configuration now = followed();
+        ManagedQueue added = new ManagedQueue(
+                definition,
+                CommonQueueSettings.of(now, definition),
+                now.queues().compress(),
+                context);
         List<ManagedQueue> former = all().values().stream()
                 .filter(queue -> queue.definition().id().equals(definition.id()))
                 .toList();
@@ -164,6 +169,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     protected void follow(Configuration before, Configuration now) {
         definitions.configure(now);
         renewChangedSessions();
+        all().values().forEach(queue -> queue.compress(now.queues().compress()));
     }
 
     /** A source changes with the configuration, with the API or, on shared storage, through a peer. */

@@ -103,7 +103,7 @@ public final class DeliveredMessages {
         skipped = new RepeatedWarning(nanoTime);
     }
 
-    /** @param maxBytes of the records */
+    /** @param maxBytes of their share of the files */
     public static PartitionSettings settings(StorageSettings queue, long maxBytes) {
         return settings(queue, maxBytes, queue.keepDelivered().toMillis());
     }
@@ -120,11 +120,16 @@ public final class DeliveredMessages {
 
     private static PartitionSettings settings(StorageSettings queue, long maxBytes, long retentionMillis) {
         return new PartitionSettings(
-                Math.min(MAX_SEGMENT_BYTES, queue.maxTotalBytes() / 8),
-                Long.MAX_VALUE,
-                true,
-                PartitionSettings.Use.KEPT_COPIES,
-                new QueueLimits(Long.MAX_VALUE, maxBytes, retentionMillis));
+                        segmentBytes(queue),
+                        Long.MAX_VALUE,
+                        true,
+                        PartitionSettings.Use.KEPT_COPIES,
+                        new QueueLimits(Long.MAX_VALUE, maxBytes, retentionMillis))
+                .compressing(queue.compress());
+    }
+
+    static long segmentBytes(StorageSettings queue) {
+        return Math.min(MAX_SEGMENT_BYTES, queue.maxTotalBytes() / 8);
     }
 
     /**

@@ -29,9 +29,6 @@ public final class Replays {
     /** While copies are skipped, the saved gap runs this far ahead, which limits the writes. */
     private static final Duration GAP_MARGIN = Duration.ofMinutes(1);
 
-    /** The limit counts records, and the files are somewhat larger. */
-    private static final double RECORD_SHARE = 0.8;
-
     /** The bridge, as a replay needs it. */
     public interface Target {
 
@@ -49,7 +46,7 @@ public final class Replays {
 
         void append(ApplicationMessage message, String key, AppendListener listener);
 
-        /** The size of the queued messages. */
+        /** The disk space of the queued messages. */
         long backlogBytes();
 
         /** Returns the free bytes of the volume; empty if the engine cannot tell. May block. */
@@ -154,7 +151,9 @@ public final class Replays {
         if (freeBytes.isPresent()) {
             room = Math.min(room, (double) kept.snapshot().bytesOnDisk() + freeBytes.getAsLong() - HEADROOM_BYTES);
         }
-        applyLimit((long) Math.max(0, room * RECORD_SHARE));
+        // Evicted copies stay on disk until their whole segment is deleted.
+        double evictedBytes = Math.min(room / 2, DeliveredMessages.segmentBytes(settings.queue()));
+        applyLimit((long) Math.max(0, room - evictedBytes));
     }
 
     private void applyLimit(long maxBytes) {

@@ -28,9 +28,6 @@ public final class DropEstimate {
     private static final int WINDOW_MESSAGES = 1_000;
     private static final long WINDOW_BYTES = 1 << 20;
 
-    /** Segment files are up to this much larger than their records. */
-    private static final double FILE_OVERHEAD = 1.1;
-
     private final PartitionQueue partition;
     private final PartitionSnapshot stored;
 
@@ -48,15 +45,12 @@ public final class DropEstimate {
     }
 
     public long aboveRecordBytes(long maxBytes) {
-        return above(stored.liveBytes(), maxBytes);
+        long bytes = stored.liveBytes();
+        return bytes <= maxBytes ? 0 : share(bytes - maxBytes, bytes);
     }
 
     public long aboveFileBytes(long maxBytes) {
-        return above(Math.min(stored.bytesOnDisk(), (long) (stored.liveBytes() * FILE_OVERHEAD)), maxBytes);
-    }
-
-    private long above(long bytes, long maxBytes) {
-        return bytes <= maxBytes ? 0 : share(bytes - maxBytes, bytes);
+        return stored.diskShare() <= maxBytes ? 0 : StoredMessages.answer(partition.countOverflow(maxBytes), TIMEOUT);
     }
 
     private long share(long part, long whole) {

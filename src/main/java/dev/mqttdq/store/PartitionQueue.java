@@ -163,6 +163,11 @@ public interface PartitionQueue extends AutoCloseable {
     /** The offset that follows the last stored message. Fails as {@link #browse} does. */
     CompletableFuture<Long> endOffset();
 
+    /**
+     * Estimates how many messages this {@link PartitionSettings#maxTotalBytes} would drop. Fails as {@link #browse} does.
+     */
+    CompletableFuture<Long> countOverflow(long maxTotalBytes);
+
     /** Withdraws the open poll, if any. The callback runs after the listener of every poll that was served before. */
     void withdrawPoll(Runnable withdrawn);
 

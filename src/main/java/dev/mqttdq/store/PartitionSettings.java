@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupLevels the number of topic levels that form a message's group; 0 for no groups. Not with priorities.
  * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
  * @param reportsDepartures whether each settlement waits for {@link PartitionQueue#confirmDepartures}
+ * @param compresses whether the disk engine compresses a long backlog
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -33,7 +34,8 @@ public record PartitionSettings(
         boolean waitsWhenFull,
         int groupLevels,
         boolean dropsExpired,
-        boolean reportsDepartures) {
+        boolean reportsDepartures,
+        boolean compresses) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -46,7 +48,10 @@ public record PartitionSettings(
     public enum Use {
         /** The messages of a bridge: dispatched and settled nearly in order. */
         BRIDGE,
-        /** The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled. */
+        /**
+         * The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled, and
+         * {@link QueueLimits#maxMessageBytes} limits their share of the files instead of their records.
+         */
         KEPT_COPIES,
         /** A bridge that keeps only the newest message of each topic, which is the key. */
         LATEST_OF_BRIDGE,
@@ -58,6 +63,10 @@ public record PartitionSettings(
         public boolean isQueue() {
             return this == QUEUE || this == LAST_VALUE_QUEUE;
         }
+
+        public boolean hasKeys() {
+            return this == LATEST_OF_BRIDGE || this == LAST_VALUE_QUEUE;
+        }
     }
 
     public PartitionSettings(
@@ -67,7 +76,19 @@ public record PartitionSettings(
             Use use,
             QueueLimits limits,
             @Nullable ToIntFunction<ApplicationMessage> priority) {
-        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, priority, Duration.ZERO, false, 0, false, false);
+        this(
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                Duration.ZERO,
+                false,
+                0,
+                false,
+                false,
+                false);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -98,7 +119,8 @@ public record PartitionSettings(
                 waitsWhenFull,
                 groupLevels,
                 dropsExpired,
-                reportsDepartures);
+                reportsDepartures,
+                compresses);
     }
 
     /** A copy with this commit interval. */
@@ -114,7 +136,8 @@ public record PartitionSettings(
                 waitsWhenFull,
                 groupLevels,
                 dropsExpired,
-                reportsDepartures);
+                reportsDepartures,
+                compresses);
     }
 
     public PartitionSettings waitingWhenFull(boolean waits) {
@@ -129,7 +152,8 @@ public record PartitionSettings(
                 waits,
                 groupLevels,
                 dropsExpired,
-                reportsDepartures);
+                reportsDepartures,
+                compresses);
     }
 
     public PartitionSettings groupedBy(int levels) {
@@ -144,7 +168,24 @@ public record PartitionSettings(
                 waitsWhenFull,
                 levels,
                 dropsExpired,
-                reportsDepartures);
+                reportsDepartures,
+                compresses);
+    }
+
+    public PartitionSettings compressing(boolean enabled) {
+        return new PartitionSettings(
+                segmentBytes,
+                maxTotalBytes,
+                syncAlways,
+                use,
+                limits,
+                priority,
+                commitInterval,
+                waitsWhenFull,
+                groupLevels,
+                dropsExpired,
+                reportsDepartures,
+                enabled);
     }
 
     public PartitionSettings droppingExpired() {
@@ -159,7 +200,8 @@ public record PartitionSettings(
                 waitsWhenFull,
                 groupLevels,
                 true,
-                reportsDepartures);
+                reportsDepartures,
+                compresses);
     }
 
     public PartitionSettings reportingDepartures(boolean reports) {
@@ -174,6 +216,7 @@ public record PartitionSettings(
                 waitsWhenFull,
                 groupLevels,
                 dropsExpired,
-                reports);
+                reports,
+                compresses);
     }
 }

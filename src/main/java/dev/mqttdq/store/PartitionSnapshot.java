@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param deferred those of {@code buffered} that are {@linkplain PartitionQueue#defer deferred}
  * @param gaps runs of unsettled messages between settled ones; each takes memory, and space in every checkpoint
  * @param bytesOnDisk bytes of all files of the partition
+ * @param diskShare bytes of the files without the share of the settled messages, which is what the limit counts
  * @param liveBytes bytes of the unsettled records
  * @param firstOffset all messages before it are settled
  * @param oldestArrivalMillis arrival of the oldest unsettled message, in milliseconds since the epoch; 0 for none
@@ -27,6 +28,7 @@ public record PartitionSnapshot(
         long deferred,
         int gaps,
         long bytesOnDisk,
+        long diskShare,
         long liveBytes,
         long firstOffset,
         long oldestArrivalMillis,
@@ -47,6 +49,7 @@ public record PartitionSnapshot(
                 deferred,
                 gaps,
                 bytesOnDisk,
+                diskShare,
                 liveBytes,
                 firstOffset,
                 oldestArrivalMillis,
@@ -55,6 +58,6 @@ public record PartitionSnapshot(
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
-        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
+        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
     }
 }

@@ -78,7 +78,7 @@ class EffectiveConfigurationTest {
                         renamed_from = x, source = s, exclude_topic = x, strip_prefix = "a/", site = x, proto_ver = v5
                         priority = 1, max_inflight = auto, arrival_property = true, hang_up_timeout_s = 1
                         batch { topic = b, max_delay = 2s, max_bytes = 1KB, receipts = true }
-                        queue { commit_interval = 1s, keep_delivered = 1h }
+                        queue { commit_interval = 1s, keep_delivered = 1h, compress = false }
                         """, """
                         connections = 1
                         ssl { sni = s, cacertfile = a, certfile = b, keyfile = c, alpn = d, cacertdir = e }

@@ -499,7 +499,10 @@ final class Scenario {
                         route.equals(QUEUE) ? "queues.declare" : "bridges",
                         name,
                         fixed.get(route) + source(route),
-                        reloadable.get(route).replace("NAME", name) + arrivalSettings(route) + lastHopSettings(route),
+                        reloadable.get(route).replace("NAME", name)
+                                + arrivalSettings(route)
+                                + lastHopSettings(route)
+                                + compression(route),
                         renamed.contains(route) ? ", renamed_from = " + route : "",
                         disabled.contains(route) ? ", enable = false" : "");
     }
@@ -525,6 +528,15 @@ final class Scenario {
         return (byArrival ? ", topic_interval_by = arrival" : "") + (canWait ? ", subscriber_wait_s = 20" : "");
     }
 
+    /** Derived like {@link #derivedRemoteSettings}, so a reload can switch it. */
+    private boolean compresses(String route) {
+        return Math.floorMod(reloadable.getOrDefault(route, "").hashCode(), 7) < 5;
+    }
+
+    private String compression(String route) {
+        return route.equals(QUEUE) || compresses(route) ? "" : ", queue.compress = false";
+    }
+
     /** A further random draw would change the scenarios of the recorded seeds. */
     private String derivedRemoteSettings() {
         int choice = Math.floorMod(remote.hashCode(), 6);
@@ -539,6 +551,7 @@ final class Scenario {
                 + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
                         .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host) + derivedRemoteSettings())
                 + (direct && host.equals(MAIN_HOST) ? listenerSettings() : "")
+                + (compresses(QUEUE) ? "" : "queues.compress = false\n")
                 + fixed.keySet().stream()
                         .filter(route ->
                                 !removed.contains(route) && hostOf(route).equals(host))

@@ -48,6 +48,7 @@ class SimulatedSettingsTest {
             "require_site_tags",
             "session_expiry_s",
             "queue.when_full",
+            "queue.compress",
             "enable",
             "renamed_from",
             "batch.topic",

@@ -370,6 +370,12 @@ public final class MemoryQueue implements PartitionQueue {
         answer();
     }
 
+    /** It has no files. */
+    @Override
+    public CompletableFuture<Long> countOverflow(long maxTotalBytes) {
+        return CompletableFuture.completedFuture(0L);
+    }
+
     @Override
     public synchronized CompletableFuture<Long> endOffset() {
         return CompletableFuture.completedFuture((long) messages.size());
@@ -412,6 +418,7 @@ public final class MemoryQueue implements PartitionQueue {
                 buffered + inflight,
                 inflight,
                 deferred.size(),
+                0,
                 0,
                 0,
                 0,

@@ -1,6 +1,8 @@
 package dev.mqttdq.cli.migrate;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
@@ -96,6 +98,12 @@ public final class Migration {
                         queues.stream().map(queue -> disk.queueLog(queue.id())))
                 .filter(disk.logs()::exists)
                 .forEach(log -> open(sources, log).close());
+        for (BridgeSettings bridge : configuration.bridges().values()) {
+            BridgeLogs.Layout layout = bridges.get(bridge.name());
+            if (layout != null) {
+                requireWithinLimit(bridge, layout);
+            }
+        }
         QueueRegistry.compact(disk.catalog(), configuration.queues());
         try (KafkaImport target = new KafkaImport(configuration.engine(), bundles, marker.id(), nanoTime)) {
             target.connect();
@@ -108,6 +116,32 @@ public final class Migration {
         }
         progress.accept("Migration complete. Start the instances with mqtt-dq.engine.type = kafka. "
                 + configuration.dataDir() + " was kept.");
+    }
+
+    /**
+     * Kafka counts uncompressed records, so the first new message would drop most of a compressed backlog. Earlier
+     * generations receive no messages, and so drop none.
+     */
+    private void requireWithinLimit(BridgeSettings bridge, BridgeLogs.Layout layout) {
+        StorageSettings queue = bridge.queue();
+        long largest = layout.current().stream()
+                .filter(disk.logs()::exists)
+                .mapToLong(this::recordBytes)
+                .max()
+                .orElse(0);
+        if (queue.whenFull() == StorageSettings.WhenFull.DROP_OLDEST && largest > queue.maxTotalBytes()) {
+            throw new StorageException(
+                    StorageException.Kind.FULL,
+                    "bridge " + Printable.of(bridge.name()) + " would drop messages on Kafka, which counts them"
+                            + " uncompressed; raise its queue.max_total_bytes above " + ((largest >> 20) + 1)
+                            + "MB, the size of its largest partition");
+        }
+    }
+
+    private long recordBytes(LogId log) {
+        try (PartitionQueue partition = open(sources, log)) {
+            return partition.snapshot().liveBytes();
+        }
     }
 
     private Map<String, BridgeLogs.Layout> bridges() {

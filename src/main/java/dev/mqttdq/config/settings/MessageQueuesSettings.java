@@ -26,6 +26,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param fromProperty User property in which the source passes the publisher's client ID ({@code message.from}).
  * @param usernameProperty User property in which the source passes the publisher's user name
  *     ({@code message.headers.username}).
+ * @param compress Whether the disk engine compresses the long backlogs and dead letters of all message queues. Files
+ *     that are already compressed stay so.
  * @param declared by name, sorted
  * @param defaults the configuration's top-level setting
  * @param untyped the declared queues that are regular only by default; an existing last-value queue keeps its type
@@ -35,6 +37,7 @@ public record MessageQueuesSettings(
         Listener listener,
         @Nullable String fromProperty,
         @Nullable String usernameProperty,
+        @Quiet @DefaultValue("true") boolean compress,
 
         @Name("declare")
         Map<
@@ -53,7 +56,7 @@ public record MessageQueuesSettings(
             @Nullable String fromProperty,
             @Nullable String usernameProperty,
             Map<String, MessageQueueSettings> declared) {
-        this(options, listener, fromProperty, usernameProperty, declared, Defaults.V1, Set.of());
+        this(options, listener, fromProperty, usernameProperty, true, declared, Defaults.V1, Set.of());
     }
 
     /** Warnings about a valid queue that may not work as intended. */

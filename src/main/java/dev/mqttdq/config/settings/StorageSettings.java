@@ -18,6 +18,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param maxTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies.
  * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait}
  *     keeps them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
+ * @param compress Whether the disk engine compresses a long backlog, kept copies and dead letters. Files that are
+ *     already compressed stay so.
  * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
  * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
@@ -37,6 +39,7 @@ public record StorageSettings(
         @DefaultValue("100MB") long segBytes,
         @Live @DefaultValue("1GB") long maxTotalBytes,
         @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,
+        @Live @Quiet @DefaultValue("true") boolean compress,
         @Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
         @Live @DefaultValue("all") Keep keep,
         @Live @DefaultValue("0") @Min(0) Duration maxAge,

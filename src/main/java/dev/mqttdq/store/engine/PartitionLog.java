@@ -69,6 +69,12 @@ public interface PartitionLog {
 
     Totals totals();
 
+    /** Estimates how many of the oldest messages exceed this limit of {@link Totals#diskShare}. */
+    default long countOverflow(long maxTotalBytes) {
+        Totals totals = totals();
+        return totals.messagesIn(totals.diskShare() - maxTotalBytes);
+    }
+
     /** All storage in use, including overhead and settled records that are not reclaimed yet. */
     long storedBytes();
 

@@ -13,6 +13,14 @@ public record Totals(long messages, long bytes, long fileBytes, long diskShare, 
 
     public static final Totals NONE = new Totals(0, 0, 0, 0, 0);
 
+    /** How many of the messages take this much of {@link #diskShare}, if all have the same size. */
+    public long messagesIn(long shareBytes) {
+        if (shareBytes <= 0) {
+            return 0;
+        }
+        return (long) Math.ceil((double) messages * shareBytes / Math.max(shareBytes, diskShare));
+    }
+
     public Totals plus(Totals more) {
         return new Totals(
                 messages + more.messages,

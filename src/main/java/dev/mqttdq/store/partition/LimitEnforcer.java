@@ -5,6 +5,7 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.index.GroupIndex;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.Duration;
@@ -34,6 +35,7 @@ final class LimitEnforcer {
     private final InstantSource clock;
     private QueueLimits limits;
     private boolean waitsWhenFull;
+    private boolean limitsFiles;
     /** The earliest arrival among the messages, or an earlier time. Its age can change with a step of the clock. */
     private long earliestArrival;
 
@@ -57,6 +59,7 @@ final class LimitEnforcer {
     void reconfigure(PartitionSettings settings) {
         limits = settings.limits();
         waitsWhenFull = settings.waitsWhenFull();
+        limitsFiles = settings.use() == PartitionSettings.Use.KEPT_COPIES;
         recheckAge();
     }
 
@@ -178,8 +181,9 @@ final class LimitEnforcer {
     }
 
     private boolean isOverLimit() {
-        return content.totals().messages() - evicting.size() > limits.maxMessages()
-                || content.totals().bytes() - evictingBytes > limits.maxMessageBytes();
+        Totals totals = content.totals();
+        long bytes = limitsFiles ? totals.diskShare() : totals.bytes() - evictingBytes;
+        return totals.messages() - evicting.size() > limits.maxMessages() || bytes > limits.maxMessageBytes();
     }
 
     /**

@@ -142,6 +142,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public CompletableFuture<Long> countOverflow(long maxTotalBytes) {
+        return submit(content -> content.countOverflow(maxTotalBytes));
+    }
+
+    @Override
     public void withdrawPoll(Runnable withdrawn) {
         inbox.offer(() -> {
             worker.reads().withdrawPoll();

@@ -155,6 +155,7 @@ final class LogWriter {
                 content.deferred(),
                 log.settled().gaps(),
                 log.storedBytes(),
+                left.diskShare(),
                 left.bytes(),
                 log.settled().low(),
                 content.oldestArrivalMillis(),

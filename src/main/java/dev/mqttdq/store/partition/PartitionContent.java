@@ -128,6 +128,10 @@ final class PartitionContent {
         return log.endOffset();
     }
 
+    long countOverflow(long maxTotalBytes) {
+        return log.countOverflow(maxTotalBytes);
+    }
+
     Totals totals() {
         return settled.remaining();
     }

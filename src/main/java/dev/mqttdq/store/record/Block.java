@@ -25,19 +25,15 @@ import org.slf4j.LoggerFactory;
  *     44         records, each: length of the body (4), CRC-32C of the body (4), body
  * </pre>
  *
- * All numbers are big-endian. The magic and the checksums let a block be found again in a file whose index is lost.
+ * A {@link CompressedBlock} has layout version 2. All numbers are big-endian. The magic and the checksums let a block
+ * be found again in a file whose index is lost.
  *
  * @param records not copied; only the first {@code length} bytes belong to this block and must not change
  * @param starts where each record begins, up to the first with an invalid length
  */
 public record Block(
-        long firstOffset,
-        long startPosition,
-        long writtenAtMillis,
-        int count,
-        byte[] records,
-        int length,
-        int[] starts) {
+        long firstOffset, long startPosition, long writtenAtMillis, int count, byte[] records, int length, int[] starts)
+        implements StoredBlock {
 
     public static final int HEADER_BYTES = 44;
     public static final int RECORD_HEADER_BYTES = RecordSize.HEADER_BYTES;
@@ -49,18 +45,18 @@ public record Block(
 
     private static final Logger LOG = LoggerFactory.getLogger(Block.class);
 
-    private static final int HEADER_CRC_AT = 40;
+    static final int HEADER_CRC_AT = 40;
 
     Block(long firstOffset, long startPosition, long writtenAtMillis, int count, byte[] records, int length) {
         this(firstOffset, startPosition, writtenAtMillis, count, records, length, starts(count, records, length));
     }
 
     private static int[] starts(int count, byte[] records, int length) {
-        int[] found = new int[count];
         int end = Math.min(length, records.length);
+        int[] found = new int[Math.min(count, end / (RECORD_HEADER_BYTES + RecordCodec.SMALLEST_BYTES))];
         ByteBuffer all = ByteBuffer.wrap(records);
         int at = 0;
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < found.length; i++) {
             int bodyLength = at <= end - RECORD_HEADER_BYTES ? all.getInt(at) : -1;
             if (bodyLength < RecordCodec.SMALLEST_BYTES || bodyLength > end - at - RECORD_HEADER_BYTES) {
                 return Arrays.copyOf(found, i);
@@ -71,19 +67,27 @@ public record Block(
         return found;
     }
 
-    /** The mark after the last record of a commit. */
+    @Override
+    public Block decompress() {
+        return this;
+    }
+
+    @Override
     public Block endMark() {
         return new Block(endOffset(), endPosition(), writtenAtMillis, 0, new byte[0], 0);
     }
 
+    @Override
     public long endOffset() {
         return firstOffset + count;
     }
 
+    @Override
     public long endPosition() {
         return startPosition + length;
     }
 
+    @Override
     public int encodedBytes() {
         return HEADER_BYTES + length;
     }
@@ -170,8 +174,12 @@ public record Block(
 
     /** The encoded header. */
     public byte[] header() {
+        return header(MAGIC);
+    }
+
+    byte[] header(long magic) {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-        header.putLong(MAGIC)
+        header.putLong(magic)
                 .putLong(firstOffset)
                 .putLong(startPosition)
                 .putLong(writtenAtMillis)
@@ -207,6 +215,10 @@ public record Block(
      * @throws StorageException of kind NEWER if a newer version wrote it
      */
     public static @Nullable Block readHeader(ByteBuffer source) {
+        return readHeader(source, MAGIC);
+    }
+
+    static @Nullable Block readHeader(ByteBuffer source, long expectedMagic) {
         byte[] header = new byte[HEADER_BYTES];
         if (source.remaining() < HEADER_BYTES) {
             return null;
@@ -217,8 +229,8 @@ public record Block(
         if (!isMagic(magic) || fields.getInt(HEADER_CRC_AT) != crc(header, 0, HEADER_CRC_AT)) {
             return null;
         }
-        if (magic != MAGIC) {
-            throw StorageException.newer("a block of layout " + (magic & VERSION_MASK), 1);
+        if (magic != expectedMagic) {
+            throw StorageException.newer("a block of layout " + (magic & VERSION_MASK), CompressedBlock.LAYOUT);
         }
         long firstOffset = fields.getLong();
         long startPosition = fields.getLong();
@@ -226,7 +238,7 @@ public record Block(
         int count = fields.getInt();
         int length = fields.getInt();
         // A payload may look like a header.
-        return count < 0 || count > length / (RECORD_HEADER_BYTES + RecordCodec.SMALLEST_BYTES)
+        return count < 0 || length < 0 || count > length / (RECORD_HEADER_BYTES + RecordCodec.SMALLEST_BYTES)
                 ? null
                 : new Block(firstOffset, startPosition, writtenAtMillis, count, new byte[0], length);
     }
@@ -237,7 +249,7 @@ public record Block(
         return (int) crc.getValue();
     }
 
-    private static StorageException corrupt(String message) {
+    static StorageException corrupt(String message) {
         return new StorageException(StorageException.Kind.CORRUPT, message);
     }
 }

@@ -188,7 +188,7 @@ class QueueRegistryTest {
                 configured(DEFAULTS, queue("a", "t", "is_lastvalue", false, "max_deliveries", 3));
 
         QueueRegistry switched = open(new MessageQueuesSettings(
-                DEFAULTS, regular.listener(), null, null, regular.declared(), Defaults.V2, Set.of("a")));
+                DEFAULTS, regular.listener(), null, null, true, regular.declared(), Defaults.V2, Set.of("a")));
 
         assertThat(switched.all())
                 .containsExactly(

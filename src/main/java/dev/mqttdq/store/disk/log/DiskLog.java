@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one partition in a directory: its messages in {@link Segments}, and its small batches and settlements in a
- * {@link PartitionJournal}. It also decides when to delete or compact segments. Writes block the partition's thread and
- * return completed futures. Belongs to the partition's thread.
+ * {@link PartitionJournal}. It also decides when to delete, compact or compress segments. Writes block the partition's
+ * thread and return completed futures. Belongs to the partition's thread.
  */
 final class DiskLog implements PartitionLog {
 
@@ -73,6 +73,7 @@ final class DiskLog implements PartitionLog {
             SharedJournals journals,
             UnreadablePages unreadable,
             VolumeUsage usage,
+            CompressionSlots compressionSlots,
             long maxSegmentBytes) {}
 
     private final PartitionDirectory directory;
@@ -85,6 +86,7 @@ final class DiskLog implements PartitionLog {
     private final PartitionJournal journal;
     private final SettledOffsets settled;
     private final Segments segments;
+    private final Compressor compressor;
     private final Headroom headroom;
     private final VolumeUsage volumes;
     private VolumeUsage.@Nullable Entry usage;
@@ -117,6 +119,8 @@ final class DiskLog implements PartitionLog {
             segments = new Segments(directory, settled, journal, clock);
             recovery.open(segments);
             segments.expectScatteredReads(settings.groupLevels() > 0);
+            compressor = new Compressor(segments, directory, journal, context, wakeUp);
+            compressor.configure(settings);
         } catch (RuntimeException | OutOfMemoryError e) {
             if (opened != null) {
                 opened.close();
@@ -149,6 +153,7 @@ final class DiskLog implements PartitionLog {
     @Override
     public void identify(PartitionId id, String volume) {
         usage = volumes.add(volume, id.owner());
+        compressor.setVolume(volume);
         updateUsage();
     }
 
@@ -171,6 +176,11 @@ final class DiskLog implements PartitionLog {
     @Override
     public Totals totals() {
         return segments.totals();
+    }
+
+    @Override
+    public long countOverflow(long maxTotalBytes) {
+        return segments.countOverflow(maxTotalBytes);
     }
 
     @Override
@@ -212,6 +222,7 @@ final class DiskLog implements PartitionLog {
         settings = next;
         journal.configure(next);
         segments.expectScatteredReads(next.groupLevels() > 0);
+        compressor.configure(next);
         compactionDue = true;
     }
 
@@ -232,7 +243,7 @@ final class DiskLog implements PartitionLog {
 
     private void requireRoom(long bytes) {
         try {
-            headroom.require(bytes, segments.totals().bytes());
+            headroom.require(bytes, segments.totals().diskShare());
         } catch (StorageException e) {
             if (usage == null) {
                 throw e;
@@ -326,7 +337,8 @@ final class DiskLog implements PartitionLog {
                 || journal.mustReleaseBatches()
                 || journal.holdsLeftover()
                 || isCompactionDue()
-                || isErasureDue();
+                || isErasureDue()
+                || compressor.isDue();
     }
 
     /** Whether all kept copies are settled, but the active segment or the journal may still contain them. */
@@ -349,6 +361,20 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public void reclaim(LiveRecords live) {
+        try {
+            freeStorage(live);
+            if (compressor.isDue()) {
+                compressor.step(live);
+                updateUsage();
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // Other logs must not wait for the compression slot while this one is failing.
+            compressor.stop();
+            throw e;
+        }
+    }
+
+    private void freeStorage(LiveRecords live) {
         journal.releaseCheckpoints(segments.endOffset(), settings.syncAlways());
         if (journal.mustReleaseBatches()) {
             segments.storeJournalOnly(segmentBytes(), settings.syncAlways());
@@ -388,9 +414,11 @@ final class DiskLog implements PartitionLog {
             compactionDue = false;
             return;
         }
+        // Both would write the same temporary file.
+        compressor.stopIfWithin(sparse.from(), sparse.to());
         directory.requireRoom(sparse.rewrittenFileBytes(), true);
         Path file = directory.rewriting(sparse.from(), sparse.to());
-        try (SegmentWriter target = new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis())) {
+        try (SegmentWriter target = new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis(), false)) {
             live.read(sparse.from(), sparse.to(), target::add);
             Segment rewritten = target.finish();
             // After a crash, the records that the new file omits must not look lost.
@@ -417,6 +445,7 @@ final class DiskLog implements PartitionLog {
         }
         openFiles.release(this);
         try {
+            compressor.stop();
             segments.close();
             journal.finish(segments.endOffset(), settings.syncAlways());
         } finally {

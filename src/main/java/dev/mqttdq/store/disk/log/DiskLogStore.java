@@ -62,6 +62,7 @@ public final class DiskLogStore implements LogStore {
                 new SharedJournals(disk, sizes.sharedJournalBytes(), linger, clock),
                 unreadable,
                 new VolumeUsage(),
+                new CompressionSlots(),
                 sizes.segmentBytes());
     }
 

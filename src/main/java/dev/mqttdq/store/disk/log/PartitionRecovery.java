@@ -277,7 +277,7 @@ final class PartitionRecovery {
             Path file, long first, ScannedBlocks found, boolean corrupt, Consumer<@Nullable Segment> takeOver) {
         Segment scanned = Segment.of(found, file, directory.disk(), first);
         boolean again = copied.contains(file);
-        if (!scanned.isEmpty() && (again || directory.room(false) < SegmentSalvage.copyBytes(found.endPosition()))) {
+        if (!scanned.isEmpty() && (again || directory.room(false) < SegmentSalvage.copyBytes(scanned))) {
             takeOver.accept(scanned);
             if (again) {
                 report("segment " + file + " was damaged again after its repair; check the storage device");

@@ -1,17 +1,19 @@
 package dev.mqttdq.store.disk.segment;
 
 import dev.mqttdq.store.record.Block;
+import dev.mqttdq.store.record.CompressedBlock;
+import dev.mqttdq.store.record.StoredBlock;
 import java.nio.ByteBuffer;
 import org.h2.mvstore.WriteBuffer;
 import org.h2.mvstore.type.BasicDataType;
 
-final class BlockType extends BasicDataType<Block> {
+final class BlockType extends BasicDataType<StoredBlock> {
 
     private static final int OBJECT_BYTES = 80;
 
     @Override
-    public int getMemory(Block block) {
-        return OBJECT_BYTES + block.length();
+    public int getMemory(StoredBlock block) {
+        return OBJECT_BYTES + block.encodedBytes();
     }
 
     /** Block sizes vary too much for MVStore to estimate them. */
@@ -21,17 +23,21 @@ final class BlockType extends BasicDataType<Block> {
     }
 
     @Override
-    public void write(WriteBuffer target, Block block) {
-        target.put(block.header()).put(block.records(), 0, block.length());
+    public void write(WriteBuffer target, StoredBlock block) {
+        if (block instanceof CompressedBlock compressed) {
+            target.put(compressed.prefix()).put(compressed.body());
+        } else if (block instanceof Block plain) {
+            target.put(plain.header()).put(plain.records(), 0, plain.length());
+        }
     }
 
     @Override
-    public Block read(ByteBuffer source) {
-        return Block.read(source);
+    public StoredBlock read(ByteBuffer source) {
+        return StoredBlock.read(source);
     }
 
     @Override
-    public Block[] createStorage(int size) {
-        return new Block[size];
+    public StoredBlock[] createStorage(int size) {
+        return new StoredBlock[size];
     }
 }

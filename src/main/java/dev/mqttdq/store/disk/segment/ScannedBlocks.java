@@ -6,6 +6,8 @@ import dev.mqttdq.store.disk.file.DiskErrors;
 import dev.mqttdq.store.disk.file.UnreadablePages;
 import dev.mqttdq.store.record.Block;
 import dev.mqttdq.store.record.BlockBuilder;
+import dev.mqttdq.store.record.CompressedBlock;
+import dev.mqttdq.store.record.StoredBlock;
 import dev.mqttdq.store.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,6 +23,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An index in memory of every record that is physically present in a corrupt segment. It is built by scanning for
@@ -30,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The file is only read, so recovery needs no free space. Not thread-safe.
  */
 public final class ScannedBlocks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ScannedBlocks.class);
 
     private static final int WINDOW_BYTES = 1024 * 1024;
     private static final byte MAGIC_FIRST_BYTE = (byte) (Block.MAGIC >>> 56);
@@ -45,7 +51,10 @@ public final class ScannedBlocks {
     private @Nullable StorageException newer;
 
     /** A block's header and its position in the file. */
-    private record Found(long at, Block header) {}
+    private record Found(long at, Block header, boolean compressed) {}
+
+    /** The readable records of a block, and its size in the file. */
+    private record Content(Block records, int encodedBytes) {}
 
     /**
      * Intact records with consecutive offsets, and the copies of the block that holds them. Positions omit the gaps.
@@ -100,6 +109,11 @@ public final class ScannedBlocks {
                 endPosition() + record.size(),
                 copies);
         runs.put(run.firstOffset(), run);
+    }
+
+    /** Whether the file has {@link CompressedBlock}s. */
+    boolean isCompressed() {
+        return !runs.isEmpty() && runs.firstEntry().getValue().copies().get(0).compressed();
     }
 
     /** The offset of the first record found. */
@@ -169,13 +183,12 @@ public final class ScannedBlocks {
             int last = window.limit() - Block.HEADER_BYTES;
             int i = 0;
             while (i <= last) {
-                Block header = window.get(i) == MAGIC_FIRST_BYTE && Block.isMagic(window.getLong(i))
-                        ? header(window.duplicate().position(i))
-                        : null;
-                if (header == null) {
+                boolean hasMagic = window.get(i) == MAGIC_FIRST_BYTE && Block.isMagic(window.getLong(i));
+                Found block = hasMagic ? header(window.duplicate().position(i), start + i) : null;
+                if (block == null) {
                     i++;
                 } else {
-                    i += recordBlock(channel, new Found(start + i, header), found);
+                    i += recordBlock(channel, block, found);
                 }
             }
             start += i;
@@ -186,9 +199,11 @@ public final class ScannedBlocks {
         return found;
     }
 
-    private @Nullable Block header(ByteBuffer source) {
+    private @Nullable Found header(ByteBuffer source, long at) {
         try {
-            return Block.readHeader(source);
+            boolean compressed = CompressedBlock.isAt(source);
+            Block header = compressed ? CompressedBlock.readHeader(source) : Block.readHeader(source);
+            return header == null ? null : new Found(at, header, compressed);
         } catch (StorageException e) {
             newer = e;
             return null;
@@ -208,17 +223,32 @@ public final class ScannedBlocks {
                     .add(block);
         }
         Map<Long, StoredRecord> intact = new HashMap<>();
-        read(channel, block).collectIntact(header.firstOffset(), header.endOffset(), intact);
-        return intact.size() == header.count() ? header.encodedBytes() : 1;
+        Content content = read(channel, block);
+        content.records().collectIntact(header.firstOffset(), header.endOffset(), intact);
+        return intact.size() == header.count() ? content.encodedBytes() : 1;
     }
 
-    private Block read(FileChannel channel, Found block) throws IOException {
-        long at = block.at() + Block.HEADER_BYTES;
-        // A truncated file can end anywhere.
-        int length = (int) Math.max(0, Math.min(block.header().length(), channel.size() - at));
-        ByteBuffer records = ByteBuffer.allocate(length);
-        unreadable.fill(file, channel, records, at);
-        return block.header().with(records.array());
+    private Content read(FileChannel channel, Found block) throws IOException {
+        Block header = block.header();
+        if (!block.compressed()) {
+            ByteBuffer records = read(channel, block.at() + Block.HEADER_BYTES, header.length());
+            return new Content(header.with(records.array()), header.encodedBytes());
+        }
+        ByteBuffer encoded = read(channel, block.at(), (long) CompressedBlock.PREFIX_BYTES + header.length());
+        try {
+            StoredBlock stored = StoredBlock.read(encoded);
+            return new Content(stored.decompress(), stored.encodedBytes());
+        } catch (StorageException e) {
+            LOG.debug("Skipping a corrupt block of {}: {}", file, e.getMessage());
+            return new Content(header, Block.HEADER_BYTES);
+        }
+    }
+
+    /** Reads fewer bytes if the file ends, which a truncated one can do anywhere. */
+    private ByteBuffer read(FileChannel channel, long at, long bytes) throws IOException {
+        ByteBuffer target = ByteBuffer.allocate((int) Math.max(0, Math.min(bytes, channel.size() - at)));
+        unreadable.fill(file, channel, target, at);
+        return target;
     }
 
     /** The intact records of the copies of one block, by offset. */
@@ -228,7 +258,7 @@ public final class ScannedBlocks {
         long wanted = Math.min(to, longest.endOffset()) - Math.max(from, longest.firstOffset());
         for (Found copy : copies) {
             if (records.size() < wanted) {
-                StorageException unknown = read(channel, copy).collectIntact(from, to, records);
+                StorageException unknown = read(channel, copy).records().collectIntact(from, to, records);
                 if (unknown != null) {
                     newer = unknown;
                 }

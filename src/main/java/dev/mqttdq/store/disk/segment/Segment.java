@@ -7,6 +7,8 @@ import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.record.Block;
+import dev.mqttdq.store.record.CompressedBlock;
+import dev.mqttdq.store.record.StoredBlock;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -48,6 +50,9 @@ public final class Segment {
 
     private static final int PAGE_CACHE_MEGABYTES = 1;
 
+    /** With MVStore's default of 16 KB, each small commit would write the blocks of the previous ones again. */
+    private static final int PAGE_SPLIT_BYTES = 4 * 1024;
+
     /** The initial size of MVStore's write buffer. */
     private static final int WRITE_BUFFER_BYTES = 1024 * 1024;
 
@@ -61,9 +66,10 @@ public final class Segment {
     private long fileBytes;
     private Totals unsettled = Totals.NONE;
     private boolean writable;
+    private boolean compressed;
     private boolean cachesPages = true;
     private @Nullable MVStore store;
-    private @Nullable MVMap<Long, Block> blocks;
+    private @Nullable MVMap<Long, StoredBlock> blocks;
 
     /** The segment's records, while it has no file yet. */
     private @Nullable Block journalOnly;
@@ -92,6 +98,7 @@ public final class Segment {
     public static Segment of(ScannedBlocks found, Path file, Disk disk, long firstOffset) {
         Segment segment = new Segment(file, disk, firstOffset, 0);
         segment.scanned = found;
+        segment.compressed = found.isCompressed();
         segment.presentFrom = found.presentFrom();
         segment.endOffset = found.endOffset();
         segment.endPosition = found.endPosition();
@@ -137,21 +144,23 @@ public final class Segment {
     }
 
     private void readBounds() {
-        MVMap<Long, Block> map = map();
+        MVMap<Long, StoredBlock> map = map();
         if (isBehind(map.getStore()) || map.isEmpty()) {
             return;
         }
-        Block first = map.get(map.firstKey());
-        Block last = map.get(map.lastKey());
+        StoredBlock first = map.get(map.firstKey());
+        StoredBlock last = map.get(map.lastKey());
         if (first == null || last == null || first.firstOffset() < firstOffset) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, file + " contains offsets that do not match its name");
         }
         // One process writes only one format, so the first block tells.
-        StorageException newer = first.collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());
+        StorageException newer =
+                first.decompress().collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());
         if (newer != null) {
             throw newer;
         }
+        compressed = first instanceof CompressedBlock;
         startPosition = first.startPosition();
         presentFrom = first.firstOffset();
         endOffset = last.endOffset();
@@ -176,6 +185,16 @@ public final class Segment {
             close();
             cachesPages = enabled;
         }
+    }
+
+    /** Whether its file has {@link CompressedBlock}s. */
+    public boolean isCompressed() {
+        return compressed;
+    }
+
+    /** Whether it is read from a damaged file. */
+    boolean isScanned() {
+        return scanned != null;
     }
 
     boolean isOpen() {
@@ -224,10 +243,14 @@ public final class Segment {
     void count(SettledOffsets settled) {
         long messages = 0;
         long bytes = 0;
+        Block block = null;
         for (long from = settled.next(firstOffset); from < endOffset; ) {
             long to = Math.min(settled.nextSettled(from), endOffset);
             messages += to - from;
-            bytes += position(to) - position(from);
+            block = blockAt(from, block);
+            bytes -= position(from, block);
+            block = blockAt(to, block);
+            bytes += position(to, block);
             from = settled.next(to);
         }
         setUnsettled(messages, bytes);
@@ -255,8 +278,9 @@ public final class Segment {
      *
      * @param sync runs their fsync; null for none
      */
-    void append(List<Block> added, @Nullable FsyncTimer sync) {
-        Block last = added.get(added.size() - 1);
+    void append(List<? extends StoredBlock> added, @Nullable FsyncTimer sync) {
+        StoredBlock last = added.get(added.size() - 1);
+        long bytes = added.stream().mapToLong(StoredBlock::encodedBytes).sum();
         access("write", map -> {
             added.forEach(block -> map.put(2 * block.firstOffset(), block));
             map.put(2 * last.firstOffset() + 1, last.endMark());
@@ -264,7 +288,7 @@ public final class Segment {
             // cleanly closed.
             map.getStore().getStoreHeader().put("clean", 1);
             map.getStore().commit();
-            if (last.endPosition() - endPosition > WRITE_BUFFER_BYTES) {
+            if (bytes > WRITE_BUFFER_BYTES) {
                 // MVStore would keep the grown buffer for each open segment. Taking it out of its pool frees it.
                 map.getStore().getFileStore().getWriteBuffer();
             }
@@ -273,6 +297,7 @@ public final class Segment {
             }
         });
         fileBytes = PartitionDirectory.size(file);
+        compressed = last instanceof CompressedBlock;
         endOffset = last.endOffset();
         endPosition = last.endPosition();
     }
@@ -291,24 +316,25 @@ public final class Segment {
             return scanned.blockFrom(offset);
         }
         try {
-            MVMap<Long, Block> map = map();
-            Block block = floorBlock(map, offset);
-            if (block != null && block.contains(offset)) {
-                return block;
+            MVMap<Long, StoredBlock> map = map();
+            StoredBlock block = floorBlock(map, offset);
+            if (block != null && offset >= block.firstOffset() && offset < block.endOffset()) {
+                return block.decompress();
             }
             Long next = map.higherKey(2 * offset);
             if (next == null && offset < endOffset) {
                 throw new StorageException(StorageException.Kind.CORRUPT, file + " ends before offset " + offset);
             }
-            return next == null ? null : map.get(next);
+            StoredBlock following = next == null ? null : map.get(next);
+            return following == null ? null : following.decompress();
         } catch (RuntimeException e) {
             throw failure("read", e);
         }
     }
 
     /** A cursor reads each page once, which matters without a page cache. */
-    private static @Nullable Block floorBlock(MVMap<Long, Block> map, long offset) {
-        Cursor<Long, Block> backwards = map.cursor(2 * offset, null, true);
+    private static @Nullable StoredBlock floorBlock(MVMap<Long, StoredBlock> map, long offset) {
+        Cursor<Long, StoredBlock> backwards = map.cursor(2 * offset, null, true);
         while (backwards.hasNext()) {
             if (backwards.next() % 2 == 0) {
                 return backwards.getValue();
@@ -319,7 +345,18 @@ public final class Segment {
 
     /** The position of a record, or of where the next one begins. */
     public long position(long offset) {
-        Block block = offset >= endOffset ? null : blockFrom(offset);
+        return position(offset, blockAt(offset, null));
+    }
+
+    /** Like {@link #blockFrom}, but null beyond the segment's end. It does not decompress the previous block again. */
+    private @Nullable Block blockAt(long offset, @Nullable Block previous) {
+        if (offset >= endOffset) {
+            return null;
+        }
+        return previous != null && previous.contains(offset) ? previous : blockFrom(offset);
+    }
+
+    private long position(long offset, @Nullable Block block) {
         if (block == null) {
             return endPosition;
         }
@@ -335,7 +372,7 @@ public final class Segment {
         access("read", map -> {
             long end = firstOffset;
             for (Long key = map.firstKey(); key != null; key = map.higherKey(key)) {
-                Block block = map.get(key);
+                StoredBlock block = map.get(key);
                 if (block != null) {
                     if (end < block.firstOffset()) {
                         gaps.put(end, block.firstOffset());
@@ -396,7 +433,7 @@ public final class Segment {
         DiskErrors.run("cannot delete", file, () -> disk.delete(file));
     }
 
-    private void access(String what, Consumer<MVMap<Long, Block>> action) {
+    private void access(String what, Consumer<MVMap<Long, StoredBlock>> action) {
         try {
             action.accept(map());
         } catch (RuntimeException e) {
@@ -404,12 +441,12 @@ public final class Segment {
         }
     }
 
-    private MVMap<Long, Block> map() {
+    private MVMap<Long, StoredBlock> map() {
         if (blocks == null) {
             store = openStore();
             blocks = store.openMap(
                     MAP,
-                    new MVMap.Builder<Long, Block>()
+                    new MVMap.Builder<Long, StoredBlock>()
                             .keyType(LongDataType.INSTANCE)
                             .valueType(new BlockType()));
         }
@@ -423,6 +460,7 @@ public final class Segment {
                 // 0 disables automatic commits. A batch is bounded anyway.
                 .autoCommitBufferSize(0)
                 .cacheSize(cachesPages ? PAGE_CACHE_MEGABYTES : 0)
+                .pageSplitSize(PAGE_SPLIT_BYTES)
                 .cacheConcurrency(1);
         MVStore opened;
         try {

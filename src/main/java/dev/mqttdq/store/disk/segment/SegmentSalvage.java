@@ -84,6 +84,11 @@ public final class SegmentSalvage {
         return recordBytes + recordBytes / 8 + FILE_BYTES;
     }
 
+    /** The space that a copy of a scanned segment needs. */
+    public static long copyBytes(Segment scanned) {
+        return copyBytes(scanned.isCompressed() ? scanned.fileBytes() : scanned.endPosition());
+    }
+
     /** Copies a scanned segment to a new file; null if it has no records. */
     public @Nullable Segment copy(Segment scanned, Path target) {
         return copy(scanned, Collections.emptyNavigableMap(), scanned.firstOffset(), target);
@@ -95,7 +100,9 @@ public final class SegmentSalvage {
      */
     public @Nullable Segment copy(
             @Nullable Segment scanned, NavigableMap<Long, StoredRecord> journal, long from, Path target) {
-        try (SegmentWriter writer = new SegmentWriter(target, directory.disk(), from, clock.millis())) {
+        // An uncompressed copy could exceed the partition's limit, which would drop intact messages.
+        boolean compresses = scanned != null && scanned.isCompressed();
+        try (SegmentWriter writer = new SegmentWriter(target, directory.disk(), from, clock.millis(), compresses)) {
             NavigableMap<Long, StoredRecord> pending = new TreeMap<>(journal.tailMap(from, true));
             Block block = scanned == null ? null : scanned.blockFrom(from);
             while (scanned != null && block != null) {

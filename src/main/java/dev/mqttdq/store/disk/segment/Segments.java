@@ -5,6 +5,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.disk.journal.PartitionJournal;
 import dev.mqttdq.store.disk.segment.CompactionPlan.Fill;
+import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.record.Block;
@@ -13,6 +14,7 @@ import dev.mqttdq.store.record.StoredRecord;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,12 +29,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segments {
 
+    /** A small file does not shrink by much, because each file has a fixed overhead. */
+    private static final long MIN_COMPRESSED_FILE_BYTES = 48 * 1024;
+
+    /** A segment with fewer unsettled bytes is being drained, and will soon be deleted. */
+    private static final double MIN_COMPRESSED_SHARE = 0.9;
+
     private final PartitionDirectory directory;
     private final SettledOffsets settled;
     private final PartitionJournal journal;
     private final FsyncTimer fsyncs;
     /** The segments by the first offset that each may hold. */
     private final TreeMap<Long, Segment> segments = new TreeMap<>();
+
+    /** Those of {@link #segments} that are not known to be unfit for compression. */
+    private final TreeMap<Long, Segment> compressionCandidates = new TreeMap<>();
 
     private final SegmentReaders readers = new SegmentReaders();
     /** Segments that a compaction has replaced, to be deleted. */
@@ -70,11 +81,13 @@ public final class Segments {
 
     private void add(Segment segment) {
         segments.put(segment.firstOffset(), segment);
+        compressionCandidates.put(segment.firstOffset(), segment);
         totals = totals.plus(segment.unsettled());
     }
 
     private void remove(Segment segment) {
         segments.remove(segment.firstOffset());
+        compressionCandidates.remove(segment.firstOffset());
         totals = totals.minus(segment.unsettled());
         readers.forget(segment);
         if (segment.equals(tail)) {
@@ -111,6 +124,57 @@ public final class Segments {
                 .filter(this::isComplete)
                 .map(this::fill)
                 .toList();
+    }
+
+    /** The newest segment that is {@link #isCompressible}, because it stays longest; null if there is none. */
+    public @Nullable Segment nextToCompress() {
+        Iterator<Segment> newestFirst =
+                compressionCandidates.descendingMap().values().iterator();
+        while (newestFirst.hasNext()) {
+            Segment segment = newestFirst.next();
+            if (isCompressible(segment)) {
+                return segment;
+            }
+            if (isComplete(segment)) {
+                // A sealed segment only loses messages, so it will never qualify.
+                newestFirst.remove();
+            }
+        }
+        return null;
+    }
+
+    /** Whether it is a sealed, intact and uncompressed segment of this log, and nearly all unsettled. */
+    boolean isCompressible(Segment segment) {
+        if (!segment.equals(compressionCandidates.get(segment.firstOffset())) || !isComplete(segment)) {
+            return false;
+        }
+        if (segment.isCompressed() || segment.isScanned()) {
+            return false;
+        }
+        Totals left = segment.unsettled();
+        boolean isLarge = left.fileBytes() >= MIN_COMPRESSED_FILE_BYTES;
+        return isLarge && left.messages() > 0 && left.diskShare() >= MIN_COMPRESSED_SHARE * left.fileBytes();
+    }
+
+    /** Excludes a segment from compression until the log is opened again. */
+    void keepAsItIs(Segment segment) {
+        compressionCandidates.remove(segment.firstOffset(), segment);
+    }
+
+    /** The first unsettled offset from this one on. */
+    long nextUnsettled(long offset) {
+        return settled.next(offset);
+    }
+
+    /** See {@link PartitionLog#countOverflow}. A message's share of the disk differs from segment to segment. */
+    public long countOverflow(long maxTotalBytes) {
+        long excess = totals.diskShare() - maxTotalBytes;
+        long messages = 0;
+        for (Segment oldest : segments.values()) {
+            messages += oldest.unsettled().messagesIn(excess);
+            excess -= oldest.unsettled().diskShare();
+        }
+        return messages;
     }
 
     private boolean isComplete(Segment segment) {
@@ -325,6 +389,7 @@ public final class Segments {
         }
         journal.releaseBatches();
         segments.put(target.firstOffset(), target);
+        compressionCandidates.put(target.firstOffset(), target);
         updateTotals(target, moved.messages(), moved.bytes());
     }
 

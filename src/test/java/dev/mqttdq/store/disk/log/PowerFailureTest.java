@@ -48,6 +48,9 @@ class PowerFailureTest {
 
     private boolean alive;
 
+    /** Nothing is settled during an outage, so that compression has work. */
+    private boolean outage;
+
     static LongStream seeds() {
         return LongStream.rangeClosed(1, Long.getLong("power-failure.seeds", 40));
     }
@@ -74,6 +77,7 @@ class PowerFailureTest {
         String prefix = seed % 4 == 0 ? "own-" : "";
         for (int run = 0; run < RUNS_PER_SEED; run++) {
             alive = true;
+            outage = random.nextInt(3) == 0;
             boolean power = random.nextBoolean();
             disk.beforeSync(1 + random.nextInt(owed.size() * (random.nextBoolean() ? 15 : 70)), () -> {
                 alive = false;
@@ -84,7 +88,8 @@ class PowerFailureTest {
                 }
             });
             LogStore store = disk.logs(InstantSource.system());
-            PartitionSettings present = settings.committingEvery(Duration.ofSeconds(random.nextInt(2)));
+            PartitionSettings present = settings.committingEvery(Duration.ofSeconds(random.nextInt(2)))
+                    .compressing(random.nextInt(4) > 0);
             disk.leaveOnlyReserve(random.nextInt(3) == 0);
             List<PartitionLog> logs = new ArrayList<>();
             for (int i = 0; i < owed.size() && alive; i++) {
@@ -154,6 +159,9 @@ class PowerFailureTest {
         if (action < 7) {
             append(log, payloads, random);
         } else if (action == 7) {
+            if (outage) {
+                return;
+            }
             // Mostly leaves a few records of many segments, so that compaction has work.
             boolean all = random.nextInt(4) == 0;
             for (long offset = log.settled().next(0);
@@ -183,6 +191,8 @@ class PowerFailureTest {
         for (int i = random.nextInt(6); i >= 0; i--) {
             byte[] payload = new byte[8 + random.nextInt(maxBytes)];
             random.nextBytes(payload);
+            // Most segments are then worth compressing, and some of their blocks are not.
+            Arrays.fill(payload, random.nextInt(3) == 0 ? payload.length : 8, payload.length, (byte) 0);
             batch.add(new Append(
                     new ApplicationMessage("t", payload, Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                     null,

@@ -1,6 +1,6 @@
 package dev.mqttdq.store.disk.segment;
 
-import dev.mqttdq.store.record.Block;
+import dev.mqttdq.store.record.StoredBlock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -26,13 +26,13 @@ public final class LiveBytes {
     private static List<ByteBuffer> records(Path segment) {
         try (MVStore store =
                 new MVStore.Builder().fileName(segment.toString()).readOnly().open()) {
-            MVMap<Long, Block> blocks = store.openMap(
+            MVMap<Long, StoredBlock> blocks = store.openMap(
                     "blocks",
-                    new MVMap.Builder<Long, Block>()
+                    new MVMap.Builder<Long, StoredBlock>()
                             .keyType(LongDataType.INSTANCE)
                             .valueType(new BlockType()));
             return blocks.values().stream()
-                    .map(block -> ByteBuffer.wrap(block.records()))
+                    .map(block -> ByteBuffer.wrap(block.decompress().records()))
                     .toList();
         }
     }
