@@ -107,12 +107,17 @@ final class BatchedLinkBench {
         this.traffic = traffic;
     }
 
-    static void print(Path captureFile, List<Integer> rates) throws Exception {
-        List<Map.Entry<String, byte[]>> lines = Files.readAllLines(captureFile).stream()
+    /** The topic and the payload of each line. */
+    static List<Map.Entry<String, byte[]>> read(Path captureFile) throws IOException {
+        return Files.readAllLines(captureFile).stream()
                 .map(line -> Map.entry(
                         line.substring(line.indexOf(' ') + 1, line.indexOf('{') - 1),
                         line.substring(line.indexOf('{')).getBytes(UTF_8)))
                 .toList();
+    }
+
+    static void print(Path captureFile, List<Integer> rates) throws Exception {
+        List<Map.Entry<String, byte[]>> lines = read(captureFile);
         Traffic capture = new Traffic("capture", 65, number -> lines.get(number % lines.size()));
         Random random = new Random(1);
         Traffic noise = new Traffic("random", 270, number -> {

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
@@ -90,17 +92,47 @@ final class BlockingClient implements AutoCloseable {
         int sent = 0;
         for (int acknowledged = 0; acknowledged < messages; acknowledged++) {
             for (; sent < Math.min(messages, acknowledged + PUBLISH_WINDOW); sent++) {
-                String topic = topics.apply(sent);
-                header(0x32, 5 + topic.length() + PAYLOAD_BYTES);
-                out.writeUTF(topic);
-                out.writeShort(sent % 65_535 + 1);
-                out.write(0);
+                beginPublish(topics.apply(sent), sent, PAYLOAD_BYTES);
                 out.write(PADDING);
                 out.writeInt(sent);
             }
-            ByteBuffer puback = next(MqttMessageType.PUBACK);
-            requireSuccess(puback.limit() > 2 ? puback.get(2) : 0);
+            awaitPuback();
         }
+    }
+
+    /**
+     * Publishes these topics and payloads, with at most {@code window} unacknowledged. Returns the longest wait for a
+     * PUBACK, in nanoseconds.
+     */
+    long publish(int count, int window, IntFunction<Map.Entry<String, byte[]>> messages) throws IOException {
+        long[] sentAt = new long[window];
+        long longest = 0;
+        int sent = 0;
+        for (int acknowledged = 0; acknowledged < count; acknowledged++) {
+            for (; sent < Math.min(count, acknowledged + window); sent++) {
+                Map.Entry<String, byte[]> message = messages.apply(sent);
+                beginPublish(message.getKey(), sent, message.getValue().length);
+                out.write(message.getValue());
+                sentAt[sent % window] = System.nanoTime();
+            }
+            awaitPuback();
+            longest = Math.max(longest, System.nanoTime() - sentAt[acknowledged % window]);
+        }
+        return longest;
+    }
+
+    private void beginPublish(String topic, int number, int payloadBytes) throws IOException {
+        byte[] name = topic.getBytes(StandardCharsets.UTF_8);
+        header(0x32, 5 + name.length + payloadBytes);
+        out.writeShort(name.length);
+        out.write(name);
+        out.writeShort(number % 65_535 + 1);
+        out.write(0);
+    }
+
+    private void awaitPuback() throws IOException {
+        ByteBuffer puback = next(MqttMessageType.PUBACK);
+        requireSuccess(puback.limit() > 2 ? puback.get(2) : 0);
     }
 
     /** Receives and acknowledges one message, and returns its number. */

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.text.DecimalFormat;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,13 +45,14 @@ final class WearBench {
     private static final String INTERVAL = "remote = cloud, queue.commit_interval = 1s";
 
     /** @param bridge the settings of its bridge; empty if it is none */
-    private record Subject(String name, String title, int perSecond, int topics, String bridge) {}
+    private record Subject(String name, String title, double perSecond, int topics, String bridge) {}
 
     private static final Subject QUEUE =
             new Subject("queue", "Last-value queue, 5,000 keys, no consumer", 10, KEYS, "");
     private static final Subject IDLE = new Subject("idle", "Idle service with one bridge", 0, 0, "");
     private static final Subject SQLITE = new Subject("sqlite", "SQLite in WAL mode, insert and delete", 10, 0, "");
     private static final List<Subject> SUBJECTS = List.of(
+            new Subject("sparse", "Bridge", 0.5, TOPICS, "remote = cloud"),
             new Subject("plain", "Bridge", 10, TOPICS, "remote = cloud"),
             new Subject(
                     "latest",
@@ -161,9 +163,9 @@ final class WearBench {
             double bytes = after.get(i) - before.get(i);
             double ratio = bytes / (after.get(peer) - before.get(peer)) * SQLITE.perSecond() / subject.perSecond();
             System.out.printf(
-                    "| %s | %d | %.3f | %s |%n",
+                    "| %s | %s | %.3f | %s |%n",
                     subject.title(),
-                    subject.perSecond(),
+                    new DecimalFormat("0.#").format(subject.perSecond()),
                     bytes / seconds * 86_400 / 1e9,
                     subject.perSecond() == 0 ? "" : "%.2f".formatted(ratio));
         }
@@ -181,7 +183,7 @@ final class WearBench {
         long begun = System.nanoTime();
         for (long tick = 0; tick < (long) seconds * TICKS_PER_SECOND; tick++) {
             for (Subject subject : SUBJECTS) {
-                boolean due = subject.perSecond() > 0 && tick % (TICKS_PER_SECOND / subject.perSecond()) == 0;
+                boolean due = subject.perSecond() > 0 && tick % Math.round(TICKS_PER_SECOND / subject.perSecond()) == 0;
                 int count = warmUp && subject.bridge().equals(INTERVAL) ? WARM_UP_MESSAGES_PER_TICK : due ? 1 : 0;
                 for (int i = 0; i < count; i++) {
                     send(subject, publisher, sql);
