@@ -10,9 +10,9 @@ data:
   mosquitto.conf: |
     listener 1883
     password_file /tmp/passwords
-    max_queued_messages 1000000
+    max_queued_messages 100000
     persistent_client_expiration 30d
-    autosave_interval 5
+    autosave_interval 300
     persistence true
     persistence_location /mosquitto/data/
     # No limit bounds queued QoS 0 messages. Remove this line if your devices use only QoS 1 and 2.
