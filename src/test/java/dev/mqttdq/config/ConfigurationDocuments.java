@@ -231,7 +231,7 @@ final class ConfigurationDocuments {
         // These are the settings that BrokerSettings.forSubscribing() omits.
         String forPublishing =
                 "connections|fallback_servers|primary_retry_s|max_bytes_per_second|topic_aliases|.*max_retained_rate";
-        if (setting.key().matches(forPublishing)) {
+        if (setting.key().replaceFirst("^local\\.", "").matches(forPublishing)) {
             return word(ofBridge.get("remote"));
         }
         return word(ofBridge.get("remote")) + "/" + word(ofBridge.get("source"));

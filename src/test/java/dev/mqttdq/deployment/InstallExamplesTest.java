@@ -62,7 +62,20 @@ class InstallExamplesTest {
         // These stand in for the certificate and the password file that the chart adds.
         String listener = "listener { address = localhost, users.pump-3 = \"{bcrypt}%s\" }\n"
                 .formatted(new BCryptPasswordEncoder().encode("secret"));
-        assertValid("defaults = v2\n" + listener + values.substring(values.indexOf("local.server")), Set.of());
+        assertValid(
+                "defaults = v2\nlocal.ssl.enable = true\n" + listener + values.substring(values.indexOf("local {")),
+                Set.of("EMQXDQ_LOCAL_PASSWORD"));
+    }
+
+    /** The example broker accepts no anonymous client. */
+    @Test
+    void everyRecipeLogsInAtTheExampleBroker() {
+        assertThat(ManualPage.read(Path.of("docs/install/kubernetes-recipes.md"))
+                        .blocks("yaml"))
+                .filteredOn(block -> block.contains("config: |"))
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(block)
+                        .contains("mosquitto.default.svc:1883", "\"mqtt-dq\"", "${EMQXDQ_LOCAL_PASSWORD}"));
     }
 
     /** Argo CD renders without a cluster, and repeatedly. */
@@ -75,7 +88,7 @@ class InstallExamplesTest {
                 .findFirst()
                 .orElseThrow();
 
-        for (String values : List.of(blocks.get(0) + "replicaCount: 3", kafka)) {
+        for (String values : List.of(blocks.get(0) + blocks.get(1), kafka)) {
             assertThat(new Helm(Path.of("helm", "mqtt-dq"))
                             .template()
                             .withKubeVersion("1.30.0")
@@ -131,7 +144,9 @@ class InstallExamplesTest {
                 .lines()
                 .toList();
         Path config = Files.writeString(directory.resolve("bridges.conf"), "local.server = \"broker:1883\"");
-        String render = commands.get(4).replace("helm install", "helm template").replace("bridges.conf", "\"$1\"");
+        String render = commands.get(commands.size() - 1)
+                .replace("helm install", "helm template")
+                .replace("bridges.conf", "\"$1\"");
 
         Object resources = Manifest.parse(Script.run(render, config));
 

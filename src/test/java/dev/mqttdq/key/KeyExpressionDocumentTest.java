@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class KeyExpressionDocumentTest {
 
     private static final Path DOCUMENT = Path.of("docs/reference/key-expressions.md");
+    private static final Path FURTHER_EXAMPLES = Path.of("src/test/resources/key-expression-examples.md");
     private static final Pattern ROW = Pattern.compile("\\| `(.+?)` \\| (.+) \\|");
 
     @ParameterizedTest
@@ -35,19 +36,19 @@ class KeyExpressionDocumentTest {
     }
 
     static Stream<Arguments> documentedExamplesYieldTheirKeys() {
-        return rows("| Expression | Key |");
+        return Stream.of(DOCUMENT, FURTHER_EXAMPLES).flatMap(file -> rows(file, "| Expression | Key |"));
     }
 
     @ParameterizedTest
     @MethodSource
-    void documentedInvalidExamplesAreRejected(String expression, String because) {
+    void invalidExamplesAreRejected(String expression, String because) {
         assertThatExceptionOfType(KeyExpressionException.class)
                 .isThrownBy(() -> KeyExpression.parse(expression))
                 .withMessage(because);
     }
 
-    static Stream<Arguments> documentedInvalidExamplesAreRejected() {
-        return rows("| Invalid expression | Error |");
+    static Stream<Arguments> invalidExamplesAreRejected() {
+        return rows(FURTHER_EXAMPLES, "| Invalid expression | Error |");
     }
 
     @Test
@@ -59,10 +60,10 @@ class KeyExpressionDocumentTest {
                         .contains(variable.qualifiedName().replace("message.headers.properties.", "") + "`"));
     }
 
-    private static Stream<Arguments> rows(String header) {
+    private static Stream<Arguments> rows(Path file, String header) {
         List<String> lines;
         try {
-            lines = Files.readAllLines(DOCUMENT);
+            lines = Files.readAllLines(file);
         } catch (IOException missing) {
             throw new UncheckedIOException(missing);
         }

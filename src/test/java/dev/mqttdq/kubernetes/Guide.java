@@ -93,6 +93,21 @@ final class Guide implements AutoCloseable {
         Shell.run(site.documented("Private CA") + site.documented("Change the configuration"));
     }
 
+    /** Follows the section on scaling, and then changes the configuration. */
+    void scaleAndEdit() {
+        String scaled = ManualPage.read(Path.of("docs/install/kubernetes.md"))
+                .section("Scale")
+                .blocks("yaml")
+                .get(0);
+        Shell.write(Shell.WORK.resolve("values.yaml"), scaled + values);
+        Shell.run(site.documented("Change the configuration"));
+        site.awaitPods(3);
+
+        Shell.write(Shell.WORK.resolve("values.yaml"), scaled + values + "  remotes.cloud.keepalive_s = 47\n");
+        Shell.run(site.documented("Change the configuration"));
+        await("the edit").until(() -> traffic.connectionsWithKeepAlive(47) > 0);
+    }
+
     /** Runs a command of the manual in the pod, as the image's {@code mqtt-dq} script does. */
     void assertSucceedsInThePod(String command) {
         String java = "java %s -jar /app/mqtt-dq.jar".formatted(Images.JVM_OPTIONS);

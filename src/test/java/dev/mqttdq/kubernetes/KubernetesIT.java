@@ -199,6 +199,7 @@ class KubernetesIT {
 
         String revision = site.revision();
 
+        site.values("", "persistence: {size: 50Gi}");
         Shell.run(site.documented("Resize the volumes"));
 
         assertThat(site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}"))
@@ -238,6 +239,21 @@ class KubernetesIT {
     }
 
     @Test
+    void theGuidesNextEditKeepsTheAddedReplicas(Kubelet kubelet) {
+        try (Guide guide = new Guide(kubelet, "scaled")) {
+            Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));
+            guide.beginTraffic();
+
+            guide.scaleAndEdit();
+
+            assertThat(guide.site.kubectl("get statefulset mqtt-dq -o jsonpath={.spec.replicas}"))
+                    .isEqualTo("3");
+            guide.site.awaitHealthy(3);
+            guide.traffic.assertNothingLost();
+        }
+    }
+
+    @Test
     void theProductionPageFitsTheGuidesRelease(Kubelet kubelet) {
         try (Guide guide = new Guide(kubelet, "production")) {
             Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));
@@ -250,7 +266,7 @@ class KubernetesIT {
             guide.traffic.assertNothingLost();
             assertThat(Shell.run(guide.traffic.subscribeCommand() + "-t mqtt-dq/site-1 -C 1"))
                     .contains("\"state\":\"online\"");
-            Guide.PRODUCTION.blocks("sh").get(0).lines().forEach(guide::assertSucceedsInThePod);
+            Shell.run(guide.site.helmTest());
             guide.assertSucceedsInThePod("mqtt-dq status");
             String volume = guide.site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}");
             assertThat(guide.site

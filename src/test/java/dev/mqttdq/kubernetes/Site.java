@@ -103,7 +103,9 @@ final class Site {
     }
 
     void scale(int replicas) {
-        Shell.run(documented("Scale").replace("replicaCount=3", "replicaCount=" + replicas));
+        Shell.run(
+                "helm upgrade mqtt-dq helm/mqtt-dq -n %s --reuse-values --set replicaCount=%d --force-conflicts --wait"
+                        .formatted(namespace, replicas));
         awaitPods(replicas);
     }
 

@@ -1,16 +1,21 @@
 package dev.mqttdq.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Ports;
+import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.StatusApi;
 import dev.mqttdq.testkit.UserShell;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The production file between two brokers that have the manual's ACLs. */
 class ProductionGuideIT {
@@ -25,16 +32,15 @@ class ProductionGuideIT {
     private static final ManualPage PRODUCTION = ManualPage.read(Path.of("docs/production.md"));
     private static final ManualPage BROKER = ManualPage.read(Path.of("docs/install/local-broker.md"));
     private static final String PASSWORD = "secret";
+    private static final String STOCK_QUEUE_LIMIT = "max_queued_messages 1000";
+    private static final String[] TOPICS = {"devices/1/temp", "devices/2/temp", "devices/3/temp", "devices/4/temp"};
+    private static final int OUTAGE = 20_000;
+    private static final int PAYLOAD_BYTES = 300;
+    private static final int STORED_PER_SECOND = 250;
+    private static final Duration DRAIN = Duration.ofMinutes(4);
 
     @TempDir
     Path directory;
-
-    @Test
-    void theFileDoesNotCapLiveTraffic() {
-        assertThat(ConfigFactory.parseString(PRODUCTION.blocks("hocon").get(0))
-                        .hasPath("bridges.to-cloud.max_publish_rate"))
-                .isFalse();
-    }
 
     @Test
     void theBrokersExpiryDoesNotShortenTheSession() {
@@ -58,41 +64,20 @@ class ProductionGuideIT {
                 .get(0)
                 .split("systemctl (stop|start) mqtt-dq\n", -1);
         assertThat(steps).hasSize(3);
-        assertThat(steps[0]).isEqualTo(PRODUCTION.blocks("sh").get(0));
-        try (Mosquitto local = Mosquitto.builder()
-                        .user("mqtt-dq", PASSWORD)
-                        .acl(acl(BROKER))
-                        .lines(Stream.of("mosquitto", "QoS 0")
-                                .flatMap(section -> BROKER.section(section)
-                                        .blocks("conf")
-                                        .get(0)
-                                        .lines())
-                                .toArray(String[]::new))
-                        .build();
-                Mosquitto cloud = Mosquitto.builder()
-                        .tls(authority.issue("localhost"))
-                        .user("site-1", PASSWORD)
-                        .acl(acl(PRODUCTION))
-                        .build()) {
-            local.start();
-            cloud.start();
-            ServiceProcess.Builder site = ServiceProcess.builder("production", directory.resolve("data"))
-                    .packaged()
-                    .property("mqtt-dq.node-name", "site-1")
-                    .config(PRODUCTION
-                            .blocks("hocon")
-                            .get(0)
-                            .replace("localhost:1883", local.address())
-                            .replace("broker.example.com:8883", "localhost:" + cloud.tlsPort())
-                            .replace(
-                                    "/etc/mqtt-dq/ca.crt",
-                                    authority.certificate().toString())
-                            .replaceAll("\\$\\{EMQXDQ_\\w+}", PASSWORD));
+        try (Mosquitto local = localBroker();
+                Mosquitto cloud = remoteBroker(authority, List.of())) {
+            String config = productionFile(local, cloud, authority);
+            ServiceProcess.Builder site = site(config);
+            Path file = Files.writeString(directory.resolve("bridges.conf"), config);
+            Matcher check = Pattern.compile("`(mqtt-dq check .*?)`").matcher(PRODUCTION.text());
+            assertThat(check.find()).isTrue();
             String subscribe = "mosquitto_sub -p %d -u site-1 -P %s -i reader -c -q 1 -t site-1/devices/verify "
                     .formatted(cloud.port(), PASSWORD);
 
             try (ServiceProcess service = site.start().awaitReady()) {
                 service.status().awaitOk("to-cloud");
+                assertThat(run(service, check.group(1).replace("/etc/mqtt-dq/bridges.conf", file.toString())))
+                        .contains("is valid");
                 assertThat(run(service, steps[0] + "mqtt-dq status\n" + subscribe + "-E"))
                         .contains("Verified: devices/verify -> site-1/devices/verify", "Status: ok")
                         .containsPattern("1 +2500 +2500")
@@ -110,8 +95,147 @@ class ProductionGuideIT {
         }
     }
 
-    private static String[] acl(ManualPage page) {
-        return page.blocks("acl").get(0).lines().toArray(String[]::new);
+    /** The rate alone protects a connected subscriber. One that returns late also needs the remote's larger queue. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    @RequiresPrograms("mosquitto")
+    void anOutageReachesASlowSubscriber(boolean subscriberIsLate) throws Exception {
+        CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
+        List<String> remoteSettings = subscriberIsLate ? brokerSettings("mosquitto") : List.of(STOCK_QUEUE_LIMIT);
+        try (Mosquitto local = localBroker();
+                Mosquitto cloud = remoteBroker(authority, remoteSettings);
+                SlowSubscriber application = new SlowSubscriber(cloud.uri(), "app", PASSWORD, STORED_PER_SECOND);
+                Publisher devices =
+                        Publisher.withLogin("device", PASSWORD, local).payloadBytes(PAYLOAD_BYTES);
+                ServiceProcess service =
+                        site(productionFile(local, cloud, authority)).start().awaitReady()) {
+            service.status().awaitOk("to-cloud");
+            application.connect();
+            application.subscribe("site-1/#");
+            application.disconnect();
+
+            cloud.stop();
+            publishOutage(devices, service);
+            cloud.start();
+            if (subscriberIsLate) {
+                await().atMost(DRAIN)
+                        .until(() -> service.bridge("to-cloud").path("publish").asInt() > 5_000);
+            }
+            application.connect();
+
+            assertAllArrive(application);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @RequiresPrograms("mosquitto")
+    void aCentralMessageQueueNeedsNoRateAndNoSession() throws Exception {
+        int port = Ports.free();
+        ServiceProcess.Builder central =
+                ServiceProcess.builder("central", directory.resolve("central")).config("""
+                        defaults = v2
+                        queues.declare.readings { source = listener, topic_filter = "site-1/#" }
+                        listener {
+                          address = "127.0.0.1", port = %d
+                          users { site-1 = "{noop}%2$s", app = "{noop}%2$s" }
+                          rules = [
+                            { allow = true, username = site-1, publish = true, topics = ["site-1/#"] }
+                            { allow = true, username = app, topics = ["$queue/readings"] }
+                          ]
+                        }
+                        """.formatted(port, PASSWORD));
+        try (Mosquitto local = localBroker();
+                Publisher devices =
+                        Publisher.withLogin("device", PASSWORD, local).payloadBytes(PAYLOAD_BYTES);
+                ServiceProcess service = site("""
+                        defaults = v2
+                        local { server = "%s", username = mqtt-dq, password = %s }
+                        remotes.cloud { server = "127.0.0.1:%d", username = site-1, password = %2$s }
+                        bridges.to-cloud { remote = cloud, filter_topic = "devices/#", remote_topic = "site-1/${topic}" }
+                        """.formatted(local.address(), PASSWORD, port))
+                        .start()
+                        .awaitReady()) {
+            await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-to-cloud"));
+            publishOutage(devices, service);
+
+            try (ServiceProcess receiver = central.start().awaitReady();
+                    SlowSubscriber application =
+                            new SlowSubscriber("tcp://127.0.0.1:" + port, "app", PASSWORD, STORED_PER_SECOND)) {
+                await().atMost(DRAIN)
+                        .until(() -> service.bridge("to-cloud").path("publish").asInt() == OUTAGE);
+                application.connect();
+                application.subscribe("$queue/readings");
+
+                assertAllArrive(application);
+                assertThat(receiver.log()).doesNotContain(" ERROR ");
+            }
+        }
+    }
+
+    private static void publishOutage(Publisher devices, ServiceProcess service) {
+        devices.publishEach(OUTAGE / TOPICS.length, 1, TOPICS);
+        assertThat(devices.awaitAcknowledged()).isZero();
+        await().until(() -> service.bridge("to-cloud").path("enqueue").asInt() == OUTAGE);
+    }
+
+    private static void assertAllArrive(SlowSubscriber application) {
+        await().atMost(DRAIN)
+                .untilAsserted(() -> assertThat(application.stored()).isEqualTo(OUTAGE));
+    }
+
+    private static Mosquitto localBroker() {
+        Mosquitto local = Mosquitto.builder()
+                .user("mqtt-dq", PASSWORD)
+                .user("device", PASSWORD)
+                .acl(acl(BROKER, "user device", "topic write devices/#"))
+                .persistence()
+                .lines(brokerSettings("mosquitto").toArray(String[]::new))
+                .lines(brokerSettings("QoS 0").toArray(String[]::new))
+                .build();
+        local.start();
+        return local;
+    }
+
+    private static Mosquitto remoteBroker(CertificateAuthority authority, List<String> settings) {
+        Mosquitto cloud = Mosquitto.builder()
+                .tls(authority.issue("localhost"))
+                .user("site-1", PASSWORD)
+                .user("app", PASSWORD)
+                .acl(acl(PRODUCTION, "user app", "topic read site-1/#"))
+                .persistence()
+                .lines(settings.toArray(String[]::new))
+                .build();
+        cloud.start();
+        return cloud;
+    }
+
+    private static List<String> brokerSettings(String section) {
+        return BROKER.section(section).blocks("conf").get(0).lines().toList();
+    }
+
+    private static String[] acl(ManualPage page, String... furtherLines) {
+        return Stream.concat(page.blocks("acl").get(0).lines(), Stream.of(furtherLines))
+                .toArray(String[]::new);
+    }
+
+    private static String productionFile(Mosquitto local, Mosquitto cloud, CertificateAuthority authority) {
+        return PRODUCTION
+                .blocks("hocon")
+                .get(0)
+                .replace("localhost:1883", local.address())
+                .replace("broker.example.com:8883", "localhost:" + cloud.tlsPort())
+                .replace("/etc/mqtt-dq/ca.crt", authority.certificate().toString());
+    }
+
+    private ServiceProcess.Builder site(String config) {
+        return ServiceProcess.builder("production", directory.resolve("data"))
+                .packaged()
+                .property("mqtt-dq.node-name", "site-1")
+                .env("EMQXDQ_LOCAL_PASSWORD", PASSWORD)
+                .env("EMQXDQ_CLOUD_PASSWORD", PASSWORD)
+                .config(config);
     }
 
     private String run(ServiceProcess service, String script) throws Exception {
@@ -123,6 +247,8 @@ class ProductionGuideIT {
                 "SPRING_SECURITY_USER_PASSWORD",
                 StatusApi.PASSWORD,
                 "EMQXDQ_LOCAL_PASSWORD",
+                PASSWORD,
+                "EMQXDQ_CLOUD_PASSWORD",
                 PASSWORD);
         try (UserShell shell = new UserShell(directory, environment)) {
             return shell.run(script);

@@ -47,7 +47,7 @@ class TutorialsIT {
                         .tls(authority.issue("localhost"))
                         .user("site-1", "your-password")
                         .build();
-                UserShell shell = shell()) {
+                UserShell shell = new UserShell(directory, portVariables())) {
             cloud.start();
             ports.put("1883", local.port());
             ports.put("8883", cloud.tlsPort());
@@ -65,7 +65,8 @@ class TutorialsIT {
 
             assertThat(shell.run(subscribe + "-C 1")).isEqualTo("site-1/devices/7 21.5\n");
             ManualPage stack = ManualPage.read(Path.of("README.md")).section("Stack");
-            assertThat(shell.run(stack.blocks("sh").get(0).replace("8081", "" + managementPort)))
+            String exports = page.blocks("sh").get(1).replaceAll("(?m)^(?!export ).*\n", "");
+            assertThat(shell.run(exports + stack.blocks("sh").get(0).replace("8081", "" + managementPort)))
                     .isEqualToIgnoringWhitespace(stack.blocks("text").get(0));
         }
     }
@@ -83,7 +84,7 @@ class TutorialsIT {
     @Tag("ci")
     void readmeQueue() throws Exception {
         try (Mosquitto local = Mosquitto.started();
-                UserShell shell = shell()) {
+                UserShell shell = new UserShell(directory, portVariables())) {
             ports.put("1883", local.port());
             ManualPage page = withFreePorts("README.md");
             Files.writeString(
@@ -121,9 +122,10 @@ class TutorialsIT {
                             "", withFreePorts("docs/reference/cli.md").blocks("sh"))))
                     .contains(
                             "is valid", "{bcrypt}", "Status: ok", "Exported 0", "Resent 0", "Verified: devices/verify");
-            assertThat(shell.run(withFreePorts("docs/troubleshooting.md")
-                            .blocks("sh")
-                            .get(0)))
+            assertThat(shell.run("sudo() { \"$@\"; }\n"
+                            + withFreePorts("docs/troubleshooting.md")
+                                    .blocks("sh")
+                                    .get(0)))
                     .contains("Status: ok");
         }
     }
@@ -332,15 +334,13 @@ class TutorialsIT {
     }
 
     private UserShell shell() {
-        return new UserShell(
-                directory,
-                Map.of(
-                        "SPRING_SECURITY_USER_PASSWORD",
-                        "password",
-                        "SERVER_PORT",
-                        "" + port("8080"),
-                        "MANAGEMENT_SERVER_PORT",
-                        "" + managementPort));
+        Map<String, String> variables = new HashMap<>(portVariables());
+        variables.put("SPRING_SECURITY_USER_PASSWORD", "password");
+        return new UserShell(directory, variables);
+    }
+
+    private Map<String, String> portVariables() {
+        return Map.of("SERVER_PORT", "" + port("8080"), "MANAGEMENT_SERVER_PORT", "" + managementPort);
     }
 
     private int port(String documented) {
