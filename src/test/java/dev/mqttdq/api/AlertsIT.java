@@ -68,7 +68,7 @@ class AlertsIT {
               old { remote = away, filter_topic = "old/#", remote_topic = "${topic}", buffer_pool_size = 1 }
               damaged { remote = away, filter_topic = "damaged/#", remote_topic = "${topic}", buffer_pool_size = 1 }
               full { remote = away, filter_topic = "full/#", remote_topic = "${topic}", buffer_pool_size = 1,
-                     queue { seg_bytes = 1MB, max_total_bytes = 4MB } }
+                     queue { seg_bytes = 1MB, max_total_bytes = 4MB, compress = false } }
               refused { remote = strict, proto_ver = v5, filter_topic = "refused/#", remote_topic = "${topic}" }
               given-up { remote = strict, proto_ver = v5, filter_topic = "given-up/#", remote_topic = "${topic}", max_publish_retries = 1 }
               paused { remote = strict, filter_topic = "paused/#", remote_topic = "${topic}" }

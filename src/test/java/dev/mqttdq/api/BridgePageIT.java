@@ -40,7 +40,7 @@ class BridgePageIT {
                   remote_topic = "cloud/${topic}"
                 }
                 bridges.picky { remote = cloud, filter_topic = "picky/#", remote_topic = "cloud/${topic.3}" }
-                bridges.small { remote = away, filter_topic = "small/#", remote_topic = "${topic}", queue.max_total_bytes = 1MB }
+                bridges.small { remote = away, filter_topic = "small/#", remote_topic = "${topic}", queue { max_total_bytes = 1MB, compress = false } }
                 queues.declare { orders.topic_filter = "orders/#", empty.topic_filter = "empty/#" }
                 """.formatted(broker.address(), Ports.free()))
                 .start()

@@ -141,7 +141,7 @@ class HubIT {
                         defaults = v2
                         local.server = "%s"
                         remotes.cloud.server = "%s"
-                        bridges.sites { %s, buffer_pool_size = 2, queue.max_total_bytes = 2MB }
+                        bridges.sites { %s, buffer_pool_size = 2, queue { max_total_bytes = 2MB, compress = false } }
                         """.formatted(headquarters.address(), cloud.address(), ScriptedSites.RECEIVER));
 
         for (int phase = 1; phase <= 3; phase++) {

@@ -131,7 +131,7 @@ class ListenerIsolationIT {
     void aFullQueueThatWaitsLosesNothingAndHoldsOnlyItsOwnClients() {
         start("""
                 bridges.small { source = listener, remote = cloud, filter_topic = "small/#", remote_topic = "devices/${topic}"
-                  buffer_pool_size = 1, queue { max_total_bytes = 1MB, when_full = wait } }
+                  buffer_pool_size = 1, queue { max_total_bytes = 1MB, when_full = wait, compress = false } }
                 bridges.twin { source = listener, remote = cloud, filter_topic = "small/1", remote_topic = "twin/${topic}" }
                 """);
         service.status().operate("small", "pause");

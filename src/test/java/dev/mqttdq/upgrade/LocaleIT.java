@@ -46,7 +46,7 @@ class LocaleIT {
             fill(service.release("5de791fe"), publisher, MESSAGES);
             assertThat(segmentUris(data)).isNotEmpty().allMatch(uri -> uri.contains("%D9%A0"));
             fill(service.packaged(), publisher, 2 * MESSAGES);
-            assertThat(segmentUris(data)).isNotEmpty().allMatch(uri -> uri.matches(".*/[0-9]{19}\\.seg"));
+            assertThat(segmentUris(data)).isNotEmpty().allMatch(uri -> uri.matches(".*/[0-9]{19}(-[0-9]{19})?\\.seg"));
 
             try (ServiceProcess restarted = service.config(config.formatted(local.address(), remote.address()))
                     .start()

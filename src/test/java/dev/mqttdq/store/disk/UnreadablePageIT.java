@@ -57,7 +57,7 @@ class UnreadablePageIT {
 
     @Test
     void aSegmentLosesOnlyTheBlocksOnThatPageAndCountsThem() throws Exception {
-        ServiceProcess.Builder builder = service("queue.seg_bytes = 512KB");
+        ServiceProcess.Builder builder = service("queue { seg_bytes = 512KB, compress = false }");
         try (ServiceProcess service = builder.start().awaitReady()) {
             store(service, 10_000, 10_000);
             service.terminate();
