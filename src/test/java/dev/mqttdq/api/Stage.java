@@ -33,7 +33,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
             configuration.isRejected();
             operations.startAnew(FakeOperations.ORPHAN);
         }
-        if (traffic == Traffic.LOSING) {
+        if (traffic == Traffic.LOSING || traffic == Traffic.FINDINGS) {
             deadLetters();
         }
         bridges.move(traffic);
