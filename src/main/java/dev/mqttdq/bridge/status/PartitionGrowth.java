@@ -1,68 +1,93 @@
 package dev.mqttdq.bridge.status;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Measures how the files of a partition grow with the backlog. Their size is a sawtooth: it falls whenever a segment is
  * compressed or deleted, or the journal is emptied. A peak reaches the limit first, so this follows the line through
- * the highest teeth. Until two of them were seen, it continues the growth before them, which errs on the early side.
+ * the peaks. Until it has seen two, it continues the recent growth as if nothing had shrunk, which errs on the early
+ * side.
  *
  * <p>Guarded by its {@link Trend}.
  */
 final class PartitionGrowth {
 
     /** @param backlog the messages of the whole bridge, of which each partition is assumed to get a steady share */
-    private record Point(long backlog, long bytes) {}
+    private record Point(long backlog, long bytes) {
 
-    /** The line starts here: at the first peak, or else at the first measurement. */
-    private Point start;
+        double slopeTo(Point later) {
+            long messages = later.backlog - backlog;
+            return messages > 0 ? (double) (later.bytes - bytes) / messages : 0;
+        }
+    }
 
+    private final long firstBacklog;
     private Point latest;
-    private double slopeOfPeaks;
+
     private long deepestFall;
+    private @Nullable Point firstPeak;
+    /** 0 until there are two peaks. */
+    private double slopeOfPeaks;
+
+    /** The recent growth starts here. It omits the oldest part, in which new files get their minimum size. */
+    private Point recent;
+    /** Replaces {@link #recent} once the measured part of the backlog has doubled. */
+    private Point nextRecent;
+    /** The falls that the recent growth ignores. */
+    private long ignoredBytes;
 
     PartitionGrowth(long backlog, long bytes) {
-        start = new Point(backlog, bytes);
-        latest = start;
+        firstBacklog = backlog;
+        latest = new Point(backlog, bytes);
+        recent = latest;
+        nextRecent = latest;
     }
 
     void add(long backlog, long bytes) {
         long fall = latest.bytes() - bytes;
-        if (fall > 2 * deepestFall) {
-            // The earlier teeth were only ripples on this one.
-            slopeOfPeaks = bytesPerMessage();
-            deepestFall = fall;
-            start = latest;
-        } else if (fall > 0 && 2 * fall >= deepestFall) {
-            recordPeak();
+        if (fall > 0 && 2 * fall >= deepestFall) {
+            recordPeak(fall);
         }
         latest = new Point(backlog, bytes);
-    }
-
-    private void recordPeak() {
-        double slope = slopeToLatest();
-        if (slope > 0) {
-            slopeOfPeaks = slope;
-        } else {
-            start = latest;
+        if (backlog - nextRecent.backlog() > nextRecent.backlog() - firstBacklog) {
+            recent = nextRecent;
+            nextRecent = latestWithoutFalls();
         }
     }
 
-    /** Whether the backlog has shrunk below the start of the line, which then no longer describes it. */
-    boolean isOutdated(long backlog) {
-        return backlog < start.backlog();
+    private void recordPeak(long fall) {
+        // A much deeper fall shows that the earlier teeth were only ripples.
+        boolean similar = fall <= 2 * deepestFall;
+        slopeOfPeaks = similar && firstPeak != null ? Math.max(0, firstPeak.slopeTo(latest)) : 0;
+        if (slopeOfPeaks == 0) {
+            firstPeak = latest;
+            deepestFall = fall;
+            ignoredBytes += fall;
+        }
     }
 
-    /** File bytes for each further message. It rises as soon as the files outgrow the earlier peaks' line. */
+    private Point latestWithoutFalls() {
+        return new Point(latest.backlog(), latest.bytes() + ignoredBytes);
+    }
+
+    /** Whether the backlog has shrunk so far that the measurements no longer describe it. */
+    boolean isOutdated(long backlog) {
+        return backlog < recent.backlog() || (firstPeak != null && backlog < firstPeak.backlog());
+    }
+
+    /** File bytes for each further message. It rises as soon as the files outgrow the line through the peaks. */
     double bytesPerMessage() {
-        return Math.max(slopeOfPeaks, slopeToLatest());
+        if (firstPeak == null || slopeOfPeaks == 0) {
+            return Math.max(0, recent.slopeTo(latestWithoutFalls()));
+        }
+        return Math.max(slopeOfPeaks, firstPeak.slopeTo(latest));
     }
 
     /** The size that a peak would have at the present backlog. */
     double peakBytes() {
-        return start.bytes() + bytesPerMessage() * (latest.backlog() - start.backlog());
-    }
-
-    private double slopeToLatest() {
-        long messages = latest.backlog() - start.backlog();
-        return messages > 0 ? (double) (latest.bytes() - start.bytes()) / messages : 0;
+        if (firstPeak == null || slopeOfPeaks == 0) {
+            return latest.bytes() + deepestFall;
+        }
+        return firstPeak.bytes() + bytesPerMessage() * (latest.backlog() - firstPeak.backlog());
     }
 }

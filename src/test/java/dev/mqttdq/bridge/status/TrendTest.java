@@ -107,7 +107,19 @@ class TrendTest {
             before = fullAt(second, sawtooth(second, 0.1), CAPACITY, 0);
         }
 
-        assertThat(fullAt(second, sawtooth(second, 0.1), CAPACITY, 0)).isCloseTo(before, within(1, SECONDS));
+        assertThat(fullAt(second, sawtooth(second, 0.1), CAPACITY, 0))
+                .isCloseTo(before, within(SEGMENT_SECONDS / 2, SECONDS));
+    }
+
+    @Test
+    void theMinimumSizeOfNewFilesIsSoonForgotten() {
+        Instant fullAt = null;
+        for (int second = 0; second <= 600; second += 5) {
+            long journal = Math.min(second, 60) * 8_000L;
+            fullAt = fullAt(second, journal + second * BYTES_PER_SECOND, 480_000 + CAPACITY, 0);
+        }
+
+        assertThat(fullAt).isCloseTo(NIGHT.plusSeconds(CAPACITY / BYTES_PER_SECOND), within(1, SECONDS));
     }
 
     @Test
