@@ -149,9 +149,10 @@ class ClockStepIT {
 
             WholeFile.write(offset, "-10h");
             try (ServiceProcess late = service.start().awaitReady()) {
-                await().until(() -> late.bridge("up").toString().contains("clock_behind"));
+                late.status().await("up", stats -> stats.queued() >= 50);
+                String whileLate = late.bridge("up").toString();
                 WholeFile.write(offset, "+0d");
-                await().until(() -> !late.bridge("up").toString().contains("clock_behind"));
+                await().until(() -> late.log().contains("The system clock stepped"));
                 link.accept();
 
                 List<Arrival> arrivals = cloud.awaitSize(50).arrivals();
@@ -161,6 +162,8 @@ class ClockStepIT {
                                 .required("ts")
                                 .longValue())
                         .allSatisfy(time -> assertThat(time).isBetween(first, last + 1_000));
+                assertThat(whileLate).contains("clock_behind");
+                assertThat(late.bridge("up").toString()).doesNotContain("clock_behind");
             }
         }
     }
