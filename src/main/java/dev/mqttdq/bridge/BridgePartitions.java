@@ -113,6 +113,7 @@ final class BridgePartitions {
                 context.network().platform().waiter(),
                 deadLetters(
                         settings.name(), layout.deadLetters(), settings.queue().deadLetterBytes(), context));
+        partitions.reconfigureDeadLetters(settings.queue());
         List<List<LogId>> generations = new ArrayList<>(layout.earlier());
         generations.add(0, layout.current());
         counters.reopening();
@@ -265,7 +266,11 @@ final class BridgePartitions {
 
     synchronized void reconfigure(BridgeSettings settings) {
         all().forEach(queue -> queue.reconfigure(partitionSettings(settings)));
-        deadLetters.reconfigure(settings.queue().deadLetterBytes());
+        reconfigureDeadLetters(settings.queue());
+    }
+
+    private void reconfigureDeadLetters(StorageSettings queue) {
+        deadLetters.reconfigure(queue.deadLetterBytes(), queue.compress());
     }
 
     void close() {

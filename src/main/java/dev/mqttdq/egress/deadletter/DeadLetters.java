@@ -38,6 +38,7 @@ public final class DeadLetters {
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final boolean existed;
     private long maxBytes;
+    private boolean compresses;
     private long evictionsTaken;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
@@ -70,7 +71,8 @@ public final class DeadLetters {
     }
 
     private PartitionSettings settings() {
-        return PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, maxBytes, Long.MAX_VALUE));
+        return PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, maxBytes, Long.MAX_VALUE))
+                .compressing(compresses);
     }
 
     /** The topic and reason of the latest dead letter; null if there was none, or all were resent or deleted. */
@@ -194,8 +196,9 @@ public final class DeadLetters {
         return stored.thenApply(done -> found.place());
     }
 
-    public synchronized void reconfigure(long maxBytes) {
+    public synchronized void reconfigure(long maxBytes, boolean compresses) {
         this.maxBytes = maxBytes;
+        this.compresses = compresses;
         if (queue != null) {
             var unused = queue.thenAccept(open -> open.reconfigure(settings()));
         }
