@@ -164,7 +164,8 @@ public interface PartitionQueue extends AutoCloseable {
     CompletableFuture<Long> endOffset();
 
     /**
-     * Estimates how many messages this {@link PartitionSettings#maxTotalBytes} would drop. Fails as {@link #browse} does.
+     * Estimates how many messages this {@link PartitionSettings#maxTotalBytes} would drop. Fails as {@link #browse}
+     * does.
      */
     CompletableFuture<Long> countOverflow(long maxTotalBytes);
 

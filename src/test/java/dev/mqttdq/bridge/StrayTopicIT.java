@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One device whose topic {@code remote_topic} does not fit, beyond the limit on gaps, which is 58,254 with this heap. */
+/**
+ * One device whose topic {@code remote_topic} does not fit, beyond the limit on gaps, which is 58,254 with this heap.
+ */
 @Tag("slow")
 @RequiresPrograms("mosquitto")
 class StrayTopicIT {

@@ -16,7 +16,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param dropByReason Drops by reason; reasons that never occurred are absent
  * @param retriedByReason Retries by reason; reasons that never occurred are absent
  * @param arrivalFieldSkipped Non-empty payloads that were delivered unchanged, because they cannot take arrival_field
- * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching subscribers"
+ * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching
+ *     subscribers"
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(

@@ -20,7 +20,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 /**
  * The password files with the personal accounts of the HTTP ports, and the rules for their names.
  *
- * @param isBuiltIn whether a name belongs to the operator or viewer of the Spring properties, which no file can redefine
+ * @param isBuiltIn whether a name belongs to the operator or viewer of the Spring properties, which no file can
+ *     redefine
  */
 public record AccountFiles(Source operators, Source viewers, Predicate<String> isBuiltIn) {
 

@@ -65,8 +65,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are
  *     unlimited, and only poison and undeliverable messages are dead-lettered.
- * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it has
- *     no matching subscribers. Requires MQTT 5. 0 does not wait.
+ * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it
+ *     has no matching subscribers. Requires MQTT 5. 0 does not wait.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
  *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its

@@ -325,7 +325,9 @@ public final class ClientSubscriptions {
         updateConsumers();
     }
 
-    /** No SUBACK can tell the client of a problem with its queue, so the subscription stays and the operator is told. */
+    /**
+     * No SUBACK can tell the client of a problem with its queue, so the subscription stays and the operator is told.
+     */
     private @Nullable Rejection resubscribe(String topic, Options options) {
         Rejection rejection = subscribe(topic, options);
         if (rejection == null) {

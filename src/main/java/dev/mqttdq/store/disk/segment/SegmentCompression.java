@@ -11,8 +11,8 @@ import java.nio.file.Path;
 
 /**
  * Rewrites one sealed segment into a smaller file, in steps between which the partition does its other work. The new
- * file has full, compressed blocks, and lacks the overhead of small commits. Nothing is written until a sample has shown
- * that this saves a quarter. Belongs to the partition's thread.
+ * file has full, compressed blocks, and lacks the overhead of small commits. Nothing is written until a sample has
+ * shown that this saves a quarter. Belongs to the partition's thread.
  */
 public final class SegmentCompression implements AutoCloseable {
 
