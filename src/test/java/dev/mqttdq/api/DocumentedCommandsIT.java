@@ -90,6 +90,7 @@ class DocumentedCommandsIT {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         shell.environment().put("CURL_HOME", directory.toString());
+        shell.environment().put("SPRING_SECURITY_USER_PASSWORD", "password");
 
         Process process = shell.start();
         boolean ended = process.waitFor(1, TimeUnit.MINUTES);
