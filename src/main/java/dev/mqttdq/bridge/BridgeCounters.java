@@ -142,7 +142,9 @@ final class BridgeCounters {
     void sample(BridgeSettings settings, boolean sending, FlowStats flow, boolean clockIsBehind) {
         arrivalFields.sampleClock(clockIsBehind && (settings.arrivalField() != null || settings.arrivalProperty()));
         publishRate.sampleOutage(settings, sending ? 0 : queued());
-        long packets = settings.batch().isEnabled() ? batches.get().sent() : queue.publish();
+        long packets = settings.batch().isEnabled()
+                ? Objects.requireNonNull(batches.get()).sent()
+                : queue.publish();
         // A full queue no longer grows, but its overflow does.
         long excess = queued() + queue.drop(DropReason.OVERFLOW);
         publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);

@@ -231,12 +231,12 @@ public final class ScannedBlocks {
     private Content read(FileChannel channel, Found block) throws IOException {
         Block header = block.header();
         if (!block.compressed()) {
-            ByteBuffer records = read(channel, block.at() + Block.HEADER_BYTES, header.length());
-            return new Content(header.with(records.array()), header.encodedBytes());
+            byte[] records = read(channel, block.at() + Block.HEADER_BYTES, header.length());
+            return new Content(header.with(records), header.encodedBytes());
         }
-        ByteBuffer encoded = read(channel, block.at(), (long) CompressedBlock.PREFIX_BYTES + header.length());
+        byte[] encoded = read(channel, block.at(), (long) CompressedBlock.PREFIX_BYTES + header.length());
         try {
-            StoredBlock stored = StoredBlock.read(encoded);
+            StoredBlock stored = StoredBlock.read(ByteBuffer.wrap(encoded));
             return new Content(stored.decompress(), stored.encodedBytes());
         } catch (StorageException e) {
             LOG.debug("Skipping a corrupt block of {}: {}", file, e.getMessage());
@@ -245,10 +245,10 @@ public final class ScannedBlocks {
     }
 
     /** Reads fewer bytes if the file ends, which a truncated one can do anywhere. */
-    private ByteBuffer read(FileChannel channel, long at, long bytes) throws IOException {
+    private byte[] read(FileChannel channel, long at, long bytes) throws IOException {
         ByteBuffer target = ByteBuffer.allocate((int) Math.max(0, Math.min(bytes, channel.size() - at)));
         unreadable.fill(file, channel, target, at);
-        return target;
+        return target.array();
     }
 
     /** The intact records of the copies of one block, by offset. */
