@@ -59,7 +59,9 @@ class ReplayIT {
                 + "defaults = v2\nlocal.server = \"" + local.address() + "\"\n"
                 + bridge("state", "remote_retain = true, queue.keep = latest, arrival_property = true")
                 + bridge("slow", "max_publish_rate = 100")
-                + bridge("small", "buffer_pool_size = 1, pool_size = 1, queue.max_total_bytes = 1MB")
+                + bridge(
+                        "small",
+                        "buffer_pool_size = 1, pool_size = 1, queue { max_total_bytes = 1MB, compress = false }")
                 + bridge("private", "priority = 0")
                 + bridge("shown", "priority = 0");
         builder = ServiceProcess.builder("replay", directory.resolve("data"));

@@ -9,6 +9,7 @@ import dev.mqttdq.simulation.ModelBroker.Publication;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.lang.reflect.Parameter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
@@ -101,6 +102,11 @@ class LiveSettingsTest {
                         "batch.max_bytes = 1KB",
                         () -> forward(20, 400).size() > 5);
             case "maxTotalBytes" -> new Case("queue.max_total_bytes = 512KB", () -> dropsInAnOutage("overflow", 1));
+            case "compress" ->
+                new Case(
+                        "queue { max_total_bytes = 1MB, compress = false }",
+                        "queue.compress = true",
+                        this::holdsMoreTextThanItsLimit);
             case "keep" -> new Case("queue.keep = latest", () -> dropsInAnOutage("replaced", 1));
             case "maxAge" -> new Case("queue.max_age = 2s", () -> dropsInAnOutage("too_old", 1));
             case "storeQos0" -> new Case("queue.store_qos0 = false", () -> dropsInAnOutage("offline", 0));
@@ -171,6 +177,17 @@ class LiveSettingsTest {
     private boolean dropsInAnOutage(String reason, int qos) {
         site.duringOutage(() -> publish(40, 20_000, qos));
         return site.bridge("b").counts().dropByReason().getOrDefault(reason, 0L) > 0;
+    }
+
+    private boolean holdsMoreTextThanItsLimit() {
+        long before = site.bridge("b").counts().dropByReason().getOrDefault("overflow", 0L);
+        site.duringOutage(() -> {
+            for (int i = 0; i < 100; i++) {
+                site.local.publish("d/1", "text ".repeat(4_000));
+                site.run(Duration.ofMillis(100));
+            }
+        });
+        return site.bridge("b").counts().dropByReason().getOrDefault("overflow", 0L) == before;
     }
 
     private boolean deadLettersAHangUp() {
