@@ -24,8 +24,8 @@ const scenarios = {
     assert.ok(corrected.ok(), await corrected.text());
     await button('Resend all …').click();
     await button('Resend').click();
-    await figure('Published').getByText('60', {exact: true}).waitFor();
-    await page.locator('.figures .warn').waitFor({state: 'detached'});
+    await figure('Published').getByText('60 without a subscriber').waitFor();
+    await page.locator('.figures .warn', {hasText: 'Dead letters'}).waitFor({state: 'detached'});
     assert.equal(await page.locator('.figures .bad').count(), 0);
     await look('resent');
     await open('');
