@@ -91,7 +91,7 @@ class TrendTest {
                     : fullAt(second, bytes, 100 * GB, CAPACITY - bytes);
             if (second > 2 * SEGMENT_SECONDS + 60) {
                 // The estimate cannot know where in its last segment the partition reaches the limit.
-                long tolerance = SEGMENT_SECONDS + fullSecond / 20;
+                long tolerance = SEGMENT_SECONDS + fullSecond / 20L;
                 assertThat(fullAt)
                         .as("at %d s", second)
                         .isCloseTo(NIGHT.plusSeconds(fullSecond), within(tolerance, SECONDS));
