@@ -111,6 +111,11 @@ class FirstHopIT {
                 device.publish("saved-message", 1);
                 device.awaitAcknowledged();
             }
+            // Starts the save that autosave_interval would start within five minutes.
+            assertThat(new ProcessBuilder("sh", "-c", "kill -USR1 " + broker.pid())
+                            .start()
+                            .waitFor())
+                    .isZero();
             await().ignoreExceptions()
                     .until(() -> Files.readString(directory.resolve("mosquitto.db"), StandardCharsets.ISO_8859_1)
                             .contains("saved-message"));
