@@ -21,6 +21,9 @@ final class PartitionGrowth {
         }
     }
 
+    /** A file also shrinks by a few pages now and then, which is no tooth. */
+    private static final long MIN_FALL_BYTES = 32 << 10;
+
     private final long firstBacklog;
     private Point latest;
 
@@ -45,7 +48,7 @@ final class PartitionGrowth {
 
     void add(long backlog, long bytes) {
         long fall = latest.bytes() - bytes;
-        if (fall > 0 && 2 * fall >= deepestFall) {
+        if (fall >= MIN_FALL_BYTES && 2 * fall >= deepestFall) {
             recordPeak(fall);
         }
         latest = new Point(backlog, bytes);

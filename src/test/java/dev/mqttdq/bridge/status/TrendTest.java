@@ -116,7 +116,8 @@ class TrendTest {
         Instant fullAt = null;
         for (int second = 0; second <= 600; second += 5) {
             long journal = Math.min(second, 60) * 8_000L;
-            fullAt = fullAt(second, journal + second * BYTES_PER_SECOND, 480_000 + CAPACITY, 0);
+            long shrunk = second == 20 ? 44_000 : second == 100 ? 4_000 : 0;
+            fullAt = fullAt(second, journal + second * BYTES_PER_SECOND - shrunk, 480_000 + CAPACITY, 0);
         }
 
         assertThat(fullAt).isCloseTo(NIGHT.plusSeconds(CAPACITY / BYTES_PER_SECOND), within(1, SECONDS));
