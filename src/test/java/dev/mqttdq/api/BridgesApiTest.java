@@ -75,7 +75,7 @@ class BridgesApiTest {
                         + "\"since\":\"2026-01-15T09:00:00Z\",\"last_reload\":{\"at\":\"2026-01-15T09:00:00Z\","
                         + "\"outcome\":\"applied\",\"problems\":[]}}")
                 .endsWith(
-                        "\"orphans\":[{\"bridge\":\"old\",\"directory\":\"/data/emqx_bridge_mqtt_dq/old\",\"disk_bytes\":4096}]}");
+                        "\"orphans\":[{\"bridge\":\"old\",\"directory\":\"/data/emqx_bridge_mqtt_dq/old\",\"disk_bytes\":4096}],\"user\":\"operator\"}");
     }
 
     @Test

@@ -46,6 +46,7 @@ class DestinationEditScenariosTest {
             Map.entry("priority", "bridges.up.priority = 3"),
             Map.entry("remote_session", "bridges.up.remote_session = persistent"),
             Map.entry("connect_on_demand", "bridges.up.connect_on_demand = false"),
+            Map.entry("subscriber_wait_s", "bridges.up.subscriber_wait_s = 60"),
             Map.entry("ack_timeout_s", "bridges.up.ack_timeout_s = 10"),
             Map.entry("batch.topic", "bridges.up.batch.topic = other"),
             Map.entry("batch.receipts", "bridges.up.batch.receipts = true")));

@@ -112,7 +112,9 @@ final class ForeignKeys {
             bridge("partitions", "buffer_pool_size"),
             bridge("maxdeliveries|(max)?attempts", "max_publish_retries"),
             bridge("deadletterqueue|dlq", "remove it, because a bridge keeps its own dead letters"),
-            bridge("compress(ion)?", "remove it; 'batch.topic' turns on compressed batches, and 'queue.compress' compresses the backlog on disk"),
+            bridge(
+                    "compress(ion)?",
+                    "remove it; 'batch.topic' turns on compressed batches, and 'queue.compress' compresses the backlog on disk"),
             bridge(TIMESTAMP + "(field|key|name|fieldname|attribute|column|path|enabled?)?", "arrival_field"),
             bridge(TIMESTAMP + "(format|units?|precision)", "arrival_format"),
             bridge(TIMESTAMP + "((user)?property|header)", "arrival_property"),

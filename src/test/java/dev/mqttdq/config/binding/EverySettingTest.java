@@ -47,6 +47,9 @@ class EverySettingTest {
             if (key.contains("auto_create.regular")) {
                 sources.property("mqtt-dq.queues.auto_create.lastvalue", false);
             }
+            if (key.endsWith("subscriber_wait_s")) {
+                sources.property("mqtt-dq.bridges.b.proto_ver", "v5");
+            }
             if (key.equals("queues.listener.ssl.crlfile")) {
                 sources.property("mqtt-dq.queues.listener.ssl.cacertfile", "ca");
             }
