@@ -176,7 +176,7 @@ class KubernetesIT {
     }
 
     private static void restartWithoutTheApiIgnoresTheStaleMount(Site site, Traffic traffic, ControlPlane api) {
-        site.edit(OFFLINE + "bridges.north { max_inflight = 3, queue.max_total_bytes = 1MB }");
+        site.edit(OFFLINE + "bridges.north { max_inflight = 3, queue.max_total_bytes = 1MB, queue.compress = false }");
         site.awaitSetting(MAX_INFLIGHT, "3");
         site.pod(0).refreshVolumes();
         site.edit(OFFLINE + "bridges.north.max_inflight = 4");
