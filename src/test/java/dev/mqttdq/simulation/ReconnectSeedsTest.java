@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,12 +22,23 @@ class ReconnectSeedsTest {
         "134000000419, poison on every topic with two connects for each session",
         "135000000611, a rate-limited drain after a ban",
         "136000000583, a persistent session at AWS on a flapping link",
-        "136000000820, a healthy suspect that is cut after its PUBREC",
         "137000000820, a lost CONNACK just before a ban"
     })
     void theGuaranteesHold(long seed, String sequence) throws Exception {
         try (Simulator simulator = new Simulator()) {
             assertThat(simulator.run(seed).delivered()).as(sequence).isPositive();
+        }
+    }
+
+    /**
+     * It must not inherit the early closes of the poison message before it. About one in six timings of this seed's
+     * cuts meets the documented delay of QoS 2 on a flapping link instead. If a change moves them there, choose a
+     * redraw that fails only without the reset of {@code earlyCloses} in {@code ClosePolicy}.
+     */
+    @Test
+    void aHealthySuspectThatIsCutAfterItsPubrecIsNotParked() {
+        try (Simulator simulator = new Simulator()) {
+            assertThat(simulator.run(136_000_000_820L, 9).delivered()).isPositive();
         }
     }
 }

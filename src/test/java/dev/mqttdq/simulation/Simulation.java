@@ -70,11 +70,12 @@ final class Simulation {
         return ledger.reach;
     }
 
-    Result run() {
+    /** @param redraws random numbers to skip before the liveness phase, which keeps its faults but moves their times */
+    Result run(int redraws) {
         try (LogCapture logs = new LogCapture(scheduler, world.trace)) {
             logs.onOutboundReplaced = this::outboundReplaced;
             try {
-                simulate();
+                simulate(redraws);
             } finally {
                 hosts.all().forEach(Host::shutDown);
             }
@@ -102,7 +103,7 @@ final class Simulation {
         }
     }
 
-    private void simulate() {
+    private void simulate(int redraws) {
         scheduler.after(Duration.ofSeconds(8), this::publishBurst);
         scheduler.after(Duration.ofSeconds(5), faults::injectRepeatedly);
         scheduler.after(Duration.ofSeconds(5), this::checkStatus);
@@ -113,6 +114,9 @@ final class Simulation {
         awaitExcusedBacklog();
         // Back-offs and the minute after a recovery outlast their faults.
         hosts.runFor(ledger.faults.isEmpty() ? Duration.ZERO : Duration.ofMinutes(1));
+        for (int i = 0; i < redraws; i++) {
+            world.random.nextInt();
+        }
         liveness.run();
         drain();
         hosts.all().forEach(Host::compareAllCounters);

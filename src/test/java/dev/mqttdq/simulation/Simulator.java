@@ -26,11 +26,16 @@ public final class Simulator implements AutoCloseable {
 
     /** @throws AssertionError with the seed, the settings and the trace, if an invariant is violated */
     Simulation.Result run(long seed) {
+        return run(seed, 0);
+    }
+
+    /** @param redraws see {@link Simulation#run} */
+    Simulation.Result run(long seed, int redraws) {
         try {
             Path directory = InMemory.directory("simulation");
             try {
                 Simulation simulation = new Simulation(seed, directory, context.getBean(IntegrationFlowContext.class));
-                Simulation.Result result = simulation.run();
+                Simulation.Result result = simulation.run(redraws);
                 reach.add(simulation.reach());
                 return result;
             } finally {
