@@ -63,7 +63,8 @@ class LateDataIT {
             first = Instant.now().truncatedTo(ChronoUnit.MILLIS);
             IntStream.range(0, 100).forEach(index -> publish("plant/temp", "{\"n\":" + index + ",\"t\":21.50}", false));
             service.status().await("up", stats -> stats.enqueue() == 100);
-            last = Instant.now();
+            // Each message of the burst gets its own millisecond, so the last can be this far ahead.
+            last = Instant.now().plusMillis(99);
             service.kill();
         }
         link.accept();
