@@ -247,8 +247,13 @@ public final class Segment {
         for (long from = settled.next(firstOffset); from < endOffset; ) {
             long to = Math.min(settled.nextSettled(from), endOffset);
             messages += to - from;
-            block = blockAt(from, block);
-            bytes -= position(from, block);
+            if (from <= presentFrom && scanned == null) {
+                // Spares a start from opening each file of a long backlog twice.
+                bytes -= startPosition;
+            } else {
+                block = blockAt(from, block);
+                bytes -= position(from, block);
+            }
             block = blockAt(to, block);
             bytes += position(to, block);
             from = settled.next(to);
