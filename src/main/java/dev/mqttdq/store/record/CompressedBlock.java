@@ -35,8 +35,8 @@ public final class CompressedBlock implements StoredBlock {
 
     private static final long MAGIC = Block.MAGIC - 1 + LAYOUT;
 
-    /** Higher levels take up to twice as long, and save less than a tenth. */
-    private static final int LEVEL = 4;
+    /** Appends wait for the deflater. Level 4 takes half as long again, and saves a tenth at most. */
+    private static final int LEVEL = 2;
 
     /** Has no records. */
     private final Block header;

@@ -21,6 +21,9 @@ public final class SegmentCompression implements AutoCloseable {
 
     private static final long SAMPLE_BYTES = 1024 * 1024;
 
+    /** A rewrite must shrink the file to this share of its size. */
+    private static final double MAX_SHARE = 0.75;
+
     /** Each commit adds about 8 KB to the file, and appends wait for its fsync. */
     private static final long COMMIT_BYTES = 512 * 1024;
 
@@ -86,8 +89,9 @@ public final class SegmentCompression implements AutoCloseable {
                 return true;
             }
             writer.endBlock();
-            expectedBytes = FILE_BYTES + (long) ((double) before.bytes() * writer.encodedBytes() / copiedBytes);
-            if (expectedBytes > before.fileBytes() / 4 * 3) {
+            double deflatedShare = (double) writer.encodedBytes() / copiedBytes;
+            expectedBytes = FILE_BYTES + (long) (before.bytes() * deflatedShare);
+            if (!isWorthRewriting(deflatedShare)) {
                 segments.keepAsItIs(source);
                 return false;
             }
@@ -102,6 +106,12 @@ public final class SegmentCompression implements AutoCloseable {
             }
         }
         return !complete;
+    }
+
+    /** Random payloads deflate slowly and by little, so that saving does not count towards the quarter. */
+    private boolean isWorthRewriting(double deflatedShare) {
+        long countedBytes = deflatedShare > MAX_SHARE ? FILE_BYTES + before.bytes() : expectedBytes;
+        return countedBytes <= MAX_SHARE * before.fileBytes();
     }
 
     /** Reads single records, because only their sizes tell where the step ends. */

@@ -138,6 +138,18 @@ class CompressionTest {
         }
     }
 
+    /** Deflating their topics and filling the blocks would save a quarter together, but neither does alone. */
+    @Test
+    void smallRandomPayloadsAreNotWrittenTwice() {
+        try (ReadingsLog random = open("a", SETTINGS, offset -> ReadingsLog.noise(offset, 100))) {
+            random.fill(1, 1);
+
+            assertThat(random.reclaimAll()).isPositive();
+
+            assertThat(random.rewrittenSegments()).isEmpty();
+        }
+    }
+
     @Test
     void aLogThatKeepsUpIsNotCompressed() {
         try (ReadingsLog readings = filled("a", SETTINGS)) {
