@@ -37,7 +37,7 @@ class SharedVolumeIT {
                         remotes.cloud.server = "%s"
                         bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
                         queues.declare.forgotten { topic_filter = "q/#", is_lastvalue = false }
-                        queues.listener.port = %d
+                        queues { compress = false, listener.port = %d }
                         """.formatted(local.address(), remote.address(), Ports.free()))
                         .start()
                         .awaitReady()) {

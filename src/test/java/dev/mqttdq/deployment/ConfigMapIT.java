@@ -236,8 +236,9 @@ class ConfigMapIT {
         }
 
         /** How often the service said that it could not read the ConfigMap. */
+        /** Spring Cloud Kubernetes logs the failures of a manual refresh, and the watch those of its own. */
         int failures() {
-            return log().split("Failed to load source", -1).length - 1;
+            return log().split("Failed to load source|Cannot read every ConfigMap and Secret", -1).length - 1;
         }
 
         boolean isRejected() {
