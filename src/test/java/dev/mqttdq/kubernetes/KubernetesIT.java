@@ -254,6 +254,35 @@ class KubernetesIT {
     }
 
     @Test
+    void personalAccountsComeFromASecretAndChangeWithoutARestart(Kubelet kubelet) {
+        Site site = new Site(kubelet, "accounts");
+        site.values("", "");
+        site.install(CHART);
+        Shell.run("""
+                touch operators viewers
+                mosquitto_passwd -b operators alice alices-password
+                mosquitto_passwd -b operators bob bobs-password
+                mosquitto_passwd -b viewers carol carols-password
+                kubectl -n accounts create secret generic team --from-file=operators --from-file=viewers
+                """);
+        site.values("", "accounts: {secretName: team}");
+        Shell.run(site.documented(UPGRADE));
+        Shell.run(site.helmTest());
+        PodProcess pod = site.pod(0);
+        assertThat(site.overviewFor("bob:bobs-password"))
+                .contains("\"user\":\"bob\"")
+                .doesNotContain("\"viewer\"");
+        assertThat(site.overviewFor("carol:carols-password")).contains("\"viewer\":true");
+
+        site.rotate("team", Map.of("operators", Shell.run("grep -v ^bob: operators")));
+        pod.refreshVolumes();
+
+        await("the lock-out").until(() -> site.overviewFor("bob:bobs-password").isEmpty());
+        assertThat(site.overviewFor("alice:alices-password")).contains("\"user\":\"alice\"");
+        assertThat(site.pod(0)).isSameAs(pod);
+    }
+
+    @Test
     void theProductionPageFitsTheGuidesRelease(Kubelet kubelet) {
         try (Guide guide = new Guide(kubelet, "production")) {
             Shell.run(guide.installation("helm/mqtt-dq/examples/mosquitto.yaml"));

@@ -97,6 +97,11 @@ final class Site {
         return pod(0).get(8081, "/actuator/" + endpoint, credentials).orElseThrow();
     }
 
+    /** The web UI's overview at pod 0; empty if it refuses these credentials. */
+    String overviewFor(String account) {
+        return pod(0).get(8080, API + "/bridges", account).orElse("");
+    }
+
     void readCredentials() {
         Map<String, String> login = kubelet.api.data(namespace, "secrets", "mqtt-dq-login", false);
         credentials = login.get("username") + ":" + login.get("password");
