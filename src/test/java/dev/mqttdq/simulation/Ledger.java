@@ -343,7 +343,6 @@ final class Ledger {
 
     void receivedByListener(ApplicationMessage stored) {
         Message message = of(stored.payload());
-        stamped(message, stored.arrivedAtMillis(), true);
         trace.add("the listener stored " + message);
         reach.occurred(Event.STORED_BY_LISTENER);
         require(receptions(Scenario.LISTENER).stored(message), "the listener stored %s twice", message);

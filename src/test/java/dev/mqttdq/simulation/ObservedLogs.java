@@ -139,6 +139,9 @@ final class ObservedLogs implements LogStore {
             return CompletableFuture.failedFuture(observed.term.refusal());
         }
         if (host.equals(Scenario.LISTENER)) {
+            // Before the write, because a message can survive a kill within it.
+            appendedMessages(observed, method, arguments)
+                    .forEach(message -> ledger.stamped(ledger.of(message.payload()), message.arrivedAtMillis(), true));
             return observeAppends(observed, method, arguments, ledger::receivedByListener);
         }
         if (observed.owner.startsWith(SideBridge.NAME)) {
@@ -233,12 +236,17 @@ final class ObservedLogs implements LogStore {
             open.remove(observed.log);
         }
         Object result = invoke(observed.log, method, arguments);
-        if (method.getName().equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
-            for (Object append : (List<?>) arguments[0]) {
-                stored.accept(((Append) append).message());
-            }
-        }
+        appendedMessages(observed, method, arguments).forEach(stored);
         return result;
+    }
+
+    /** Empty unless the call appends to the backlog of a running process. */
+    private List<ApplicationMessage> appendedMessages(Observed observed, Method method, Object[] arguments) {
+        if (!method.getName().equals("append") || observed.deadLetters || !alive.getAsBoolean()) {
+            return List.of();
+        }
+        List<?> appends = (List<?>) arguments[0];
+        return appends.stream().map(append -> ((Append) append).message()).toList();
     }
 
     /** Releases the file handles and locks of a dead process. */
