@@ -69,6 +69,7 @@ final class Ledger {
     private final Map<String, Message> newestWritten = new HashMap<>();
     private final Map<String, Message> newestStored = new HashMap<>();
     private final Map<String, Long> lastDeliveryAt = new HashMap<>();
+    private final Map<String, Long> noSubscriberAt = new HashMap<>();
     private final Map<String, Integer> deadLettersInARow = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     /** Bridges that were disabled and have not subscribed again yet. */
@@ -268,7 +269,13 @@ final class Ledger {
         reach.occurred(Event.NO_SUBSCRIBER);
         message.handedOver = true;
         message.excuse("the remote had no subscriber");
+        noSubscriberAt.put(message.topic, scheduler.nanoTime());
         ordering.mayBeLate(message, "its subscriber appeared while later messages were in flight");
+    }
+
+    /** Whether a publish to this topic has found no subscriber since then. */
+    boolean lackedSubscriber(String topic, long sinceNanos) {
+        return noSubscriberAt.getOrDefault(topic, Long.MIN_VALUE) >= sinceNanos;
     }
 
     void rejectionStillInTransit(Message message) {

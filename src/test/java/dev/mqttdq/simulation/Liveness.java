@@ -134,9 +134,9 @@ final class Liveness {
                     && now - message.publishedAt > limit
                     && faults.stream().noneMatch(fault -> fault.isProcessing(message))) {
                 stuck |= !isDraining(message.topic, now);
+                long allowed = held(message).plus(connectLimitDelay(route)).toNanos() + limit;
                 ledger.require(
-                        now - startNanos
-                                <= held(message).plus(connectLimitDelay(route)).toNanos() + limit,
+                        now - startNanos <= allowed || waitsForSubscriber(message, now - limit),
                         "no progress during %s: %s still waits; status: %s",
                         this,
                         message,
@@ -151,6 +151,12 @@ final class Liveness {
                     route,
                     this);
         }
+    }
+
+    /** The wait counts connected time, so short connections prolong it. The topic must still be retried. */
+    private boolean waitsForSubscriber(Message message, long sinceNanos) {
+        return ledger.lackedSubscriber(message.topic, sinceNanos)
+                && !world.scenario.bridge(message.route).subscriberWait().isZero();
     }
 
     /** A rate limit can keep a topic's messages late after a fault. The limit on their delay still applies. */
