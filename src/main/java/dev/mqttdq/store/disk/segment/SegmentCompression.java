@@ -21,7 +21,7 @@ public final class SegmentCompression implements AutoCloseable {
 
     private static final long SAMPLE_BYTES = 1024 * 1024;
 
-    /** A rewrite must shrink the file to this share of its size. */
+    /** Deflating must shrink the records, and a rewrite the file, to this share of their size. */
     private static final double MAX_SHARE = 0.75;
 
     /** Each commit adds about 8 KB to the file, and appends wait for its fsync. */
@@ -37,7 +37,9 @@ public final class SegmentCompression implements AutoCloseable {
     private final Totals before;
     private final long endOffset;
     private final Path file;
-    private final SegmentWriter writer;
+    private final long now;
+    private boolean deflates;
+    private SegmentWriter writer;
     private long nextOffset;
     private long copiedBytes;
 
@@ -60,6 +62,8 @@ public final class SegmentCompression implements AutoCloseable {
         this.segments = segments;
         this.directory = directory;
         this.journal = journal;
+        this.deflates = deflates;
+        this.now = now;
         before = source.unsettled();
         nextOffset = source.firstOffset();
         endOffset = segments.segmentEnd(nextOffset);
@@ -89,11 +93,16 @@ public final class SegmentCompression implements AutoCloseable {
                 return true;
             }
             writer.endBlock();
-            double deflatedShare = (double) writer.encodedBytes() / copiedBytes;
-            expectedBytes = FILE_BYTES + (long) (before.bytes() * deflatedShare);
-            if (!isWorthRewriting(deflatedShare)) {
+            double share = (double) writer.encodedBytes() / copiedBytes;
+            boolean deflatesWell = share <= MAX_SHARE;
+            expectedBytes = FILE_BYTES + (long) (before.bytes() * (deflatesWell ? share : Math.max(1, share)));
+            if (expectedBytes > MAX_SHARE * before.fileBytes()) {
                 segments.keepAsItIs(source);
                 return false;
+            }
+            if (deflates && !deflatesWell) {
+                restartWithoutDeflating();
+                return true;
             }
         }
         if (complete || writer.uncommittedBytes() >= COMMIT_BYTES) {
@@ -108,10 +117,12 @@ public final class SegmentCompression implements AutoCloseable {
         return !complete;
     }
 
-    /** Random payloads deflate slowly and by little, so that saving does not count towards the quarter. */
-    private boolean isWorthRewriting(double deflatedShare) {
-        long countedBytes = deflatedShare > MAX_SHARE ? FILE_BYTES + before.bytes() : expectedBytes;
-        return countedBytes <= MAX_SHARE * before.fileBytes();
+    /** Random payloads deflate slowly and by little, so their blocks are only filled. */
+    private void restartWithoutDeflating() {
+        writer.close();
+        deflates = false;
+        nextOffset = source.firstOffset();
+        writer = new SegmentWriter(file, directory.disk(), nextOffset, now, false);
     }
 
     /** Reads single records, because only their sizes tell where the step ends. */

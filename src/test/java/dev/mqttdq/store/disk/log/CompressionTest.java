@@ -151,6 +151,23 @@ class CompressionTest {
     }
 
     @Test
+    void randomPayloadsInSmallCommitsAreRewrittenWithoutDeflating() throws IOException {
+        PartitionSettings smallCommits = settings(MEGABYTE / 8, PartitionSettings.Use.BRIDGE);
+        try (ReadingsLog random = open("a", smallCommits, offset -> ReadingsLog.noise(offset, 256))) {
+            random.fill(1, 1);
+
+            random.reclaimAll();
+
+            assertThat(random.rewrittenSegments()).hasSize(1);
+            assertThat(Files.size(random.files(".seg").get(0))).isLessThan(MEGABYTE / 8 * 3 / 4);
+            assertThat(new String(Files.readAllBytes(random.files(".seg").get(0)), UTF_8))
+                    .contains("mqdqblk\1")
+                    .doesNotContain("mqdqblk\2");
+            assertThat(random.verify()).isEqualTo(random.log.endOffset());
+        }
+    }
+
+    @Test
     void aLogThatKeepsUpIsNotCompressed() {
         try (ReadingsLog readings = filled("a", SETTINGS)) {
             readings.settle(0, 2 * BATCH);
