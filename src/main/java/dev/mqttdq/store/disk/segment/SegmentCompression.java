@@ -38,7 +38,7 @@ public final class SegmentCompression implements AutoCloseable {
     private final long endOffset;
     private final Path file;
     private final long now;
-    private boolean deflates;
+    private final boolean deflates;
     private SegmentWriter writer;
     private long nextOffset;
     private long copiedBytes;
@@ -120,7 +120,6 @@ public final class SegmentCompression implements AutoCloseable {
     /** Random payloads deflate slowly and by little, so their blocks are only filled. */
     private void restartWithoutDeflating() {
         writer.close();
-        deflates = false;
         nextOffset = source.firstOffset();
         writer = new SegmentWriter(file, directory.disk(), nextOffset, now, false);
     }

@@ -197,6 +197,8 @@ public final class Segments {
      * must be durable.
      */
     public void replace(long from, long to, Segment rewritten) {
+        // Counting may read nothing, and a file that cannot be read must not replace the only copy.
+        rewritten.blockFrom(from);
         rewritten.count(settled);
         rewritten.moveTo(directory.segment(from, to));
         // From here on the old segments are unused, even if deleting them fails.

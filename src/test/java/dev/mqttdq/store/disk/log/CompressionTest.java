@@ -168,6 +168,27 @@ class CompressionTest {
     }
 
     @Test
+    void aNewFileThatCannotBeReadDoesNotReplaceTheSegment() {
+        Set<Path> unreadable = new HashSet<>();
+        disk.watch(new FaultyDisk.Watcher() {
+            @Override
+            public void beforeRead(Path file, long position, int length) throws IOException {
+                if (file.toString().endsWith(".rewriting")) {
+                    unreadable.add(file);
+                    throw new IOException("Input/output error");
+                }
+            }
+        });
+        try (ReadingsLog readings = filled("a", SETTINGS)) {
+            readings.reclaimAll();
+
+            assertThat(unreadable).hasSize(1);
+            assertThat(readings.rewrittenSegments()).isEmpty();
+            assertThat(readings.verify()).isEqualTo(readings.log.endOffset());
+        }
+    }
+
+    @Test
     void aLogThatKeepsUpIsNotCompressed() {
         try (ReadingsLog readings = filled("a", SETTINGS)) {
             readings.settle(0, 2 * BATCH);
