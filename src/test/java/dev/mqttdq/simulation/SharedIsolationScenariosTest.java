@@ -10,10 +10,12 @@ import dev.mqttdq.simulation.PublishingSite.Outbound;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Poison messages on connections that several connectors share, in virtual time. */
 class SharedIsolationScenariosTest {
@@ -47,6 +49,25 @@ class SharedIsolationScenariosTest {
             }
             assertThat(bridge.dropped()).hasSize(8).allMatch(topic -> topic.startsWith(DENIED));
             assertInOrder(site);
+        }
+    }
+
+    /** With fewer attempts, a message can be a dead letter before its topic is parked, as the manual states. */
+    @ParameterizedTest
+    @ValueSource(ints = {-1, Disconnect.CLOSES_FOR_SUSPICION + 1})
+    void aDeniedTopicLeavesConnectsForTheOthers(int maxPublishRetries) {
+        try (PublishingSite site = new PublishingSite(1, Duration.ofMillis(60))) {
+            Outbound bridge = site.start(
+                    bridge("a", 1).link(Map.of("max_connects_per_minute", 14)).maxPublishRetries(maxPublishRetries));
+            for (int i = 0; i < 600; i++) {
+                append(bridge, i);
+                site.run(Duration.ofMillis(100));
+                if (i % 3 == 0) {
+                    bridge.append(DENIED + 1, i, Qos.AT_LEAST_ONCE);
+                }
+                site.run(Duration.ofMillis(900));
+                assertThat(site.broker.accepted).hasSizeGreaterThan(i - 10);
+            }
         }
     }
 
