@@ -12,6 +12,8 @@ import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
 import java.nio.file.Path;
+import java.util.Random;
+import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,13 +39,19 @@ class SharedVolumeIT {
                         remotes.cloud.server = "%s"
                         bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
                         queues.declare.forgotten { topic_filter = "q/#", is_lastvalue = false }
-                        queues { compress = false, listener.port = %d }
+                        queues.listener.port = %d
                         """.formatted(local.address(), remote.address(), Ports.free()))
                         .start()
                         .awaitReady()) {
             service.queues().awaitConnected("forgotten");
             service.status().awaitOk("up");
-            publisher.payloadBytes(50_000).publishEach(4_400, 1, "q/x");
+            Random random = new Random(1);
+            for (int i = 0; i < 4_400; i++) {
+                // Text would be compressed, and never fill the volume.
+                byte[] picture = new byte[50_000];
+                random.nextBytes(picture);
+                publisher.publish("q/x", picture, 1, false, new MqttProperties());
+            }
             await().until(() ->
                     service.queues().send("GET", "/queue/forgotten", "").body().contains("is full"));
 

@@ -235,7 +235,6 @@ class ConfigMapIT {
                     """.formatted(cloud.address(), plant.address(), filter));
         }
 
-        /** How often the service said that it could not read the ConfigMap. */
         /** Spring Cloud Kubernetes logs the failures of a manual refresh, and the watch those of its own. */
         int failures() {
             return log().split("Failed to load source|Cannot read every ConfigMap and Secret", -1).length - 1;
