@@ -165,10 +165,21 @@ public final class KafkaCluster implements AutoCloseable {
     /** The same with the oldest supported version of Kafka, and without a policy. */
     public static synchronized KafkaCluster sharedOldest() {
         if (sharedOldest == null) {
-            String name = "kafka-" + OLDEST_VERSION;
-            sharedOldest = shared(name, classPath(name, "-Dkafka.version=" + OLDEST_VERSION), List.of());
+            sharedOldest = shared("kafka-" + OLDEST_VERSION, oldestClassPath(), List.of());
         }
         return sharedOldest;
+    }
+
+    /** One node of the oldest supported version, for a test that stops it. */
+    public static KafkaCluster oldest() {
+        return new KafkaCluster(
+                new Setup(
+                        oldestClassPath(), "127.0.0.1", ProcessHandle.current().pid(), List.of()),
+                1);
+    }
+
+    private static String oldestClassPath() {
+        return classPath("kafka-" + OLDEST_VERSION, "-Dkafka.version=" + OLDEST_VERSION);
     }
 
     /**

@@ -127,6 +127,20 @@ class KafkaEngineIT {
     }
 
     @Test
+    void aCommitDoesNotOvertakeItsRecords() {
+        Lease lease = Objects.requireNonNull(engine.ownership().lease(unit));
+        StaleBatches batches = StaleBatches.installIn(lease);
+
+        await().until(() -> {
+            lease.confirm().join();
+            lease.confirm().join();
+            return batches.staleChecks() >= 3;
+        });
+
+        assertThat(lease.problem()).isNull();
+    }
+
+    @Test
     void transactionsThatADeadOwnerLeftOpenAreDiscarded() {
         TopicPartition partition = fill(2, 10);
         Lease lease = Objects.requireNonNull(engine.ownership().lease(unit));

@@ -65,6 +65,11 @@ public final class KafkaClients {
                 EngineSettings.Kafka.LINGER_MS));
     }
 
+    /** How long a transactional producer tries to send a record. */
+    public Duration deliveryTimeout() {
+        return Duration.ofMillis(timeouts.delivery());
+    }
+
     public KafkaProducer<byte[], byte[]> bestEffortProducer() {
         return producer(Map.of(
                 "delivery.timeout.ms",

@@ -91,6 +91,7 @@ public final class SlotWriter implements Lease {
 
     private volatile long heartbeatsEnd;
     private final long createdAt;
+    private @Nullable KafkaProducer<byte[], byte[]> producer;
 
     SlotWriter(int slot, Context context) {
         this.slot = slot;
@@ -226,7 +227,6 @@ public final class SlotWriter implements Lease {
     }
 
     private void run() {
-        KafkaProducer<byte[], byte[]> producer = null;
         List<Write> batch = new ArrayList<>();
         try {
             producer = context.clients().transactionalProducer("slot-" + slot);
@@ -244,12 +244,7 @@ public final class SlotWriter implements Lease {
                 }
             }
         } catch (InterruptedException | RuntimeException e) {
-            boolean wasOwner = state != State.CLAIMING;
-            if (end(String.valueOf(
-                            KafkaErrors.of("cannot write to slot " + slot, e).getMessage()))
-                    && wasOwner) {
-                log.warn("Slot {}: stopping its bridges and queues until it is claimed again: {}", slot, endReason);
-            }
+            fail(e);
         } finally {
             end("the writer of slot " + slot + " failed");
             takeWaiting(batch);
@@ -258,6 +253,15 @@ public final class SlotWriter implements Lease {
             if (producer != null) {
                 LoopThread.closeNow(producer);
             }
+        }
+    }
+
+    private void fail(Exception cause) {
+        boolean wasOwner = state != State.CLAIMING;
+        String reason = String.valueOf(
+                KafkaErrors.of("cannot write to slot " + slot, cause).getMessage());
+        if (end(reason) && wasOwner) {
+            log.warn("Slot {}: stopping its bridges and queues until it is claimed again: {}", slot, reason);
         }
     }
 
@@ -295,6 +299,7 @@ public final class SlotWriter implements Lease {
         List<List<Future<RecordMetadata>>> sent = batch.stream()
                 .map(write -> write.records().stream().map(producer::send).toList())
                 .toList();
+        flush(producer);
         commitTransaction(producer);
         committingSince = null;
         confirmedAt = begun;
@@ -307,6 +312,25 @@ public final class SlotWriter implements Lease {
                 throw new KafkaException("Kafka did not report the offset of a retried write");
             }
             batch.get(i).committed().complete(new Range(offsets.get(0), offsets.get(offsets.size() - 1) + 1));
+        }
+    }
+
+    /**
+     * A commit flushes too, but checks for unsent records without a lock. With Kafka 4 it can overtake them, which fences
+     * the producer or commits only a part. A flush has no timeout, and with Kafka 3 it would last as long as an outage.
+     */
+    private void flush(KafkaProducer<byte[], byte[]> producer) {
+        CompletableFuture<Void> flushed = new CompletableFuture<>();
+        var unused = flushed.orTimeout(context.clients().deliveryTimeout().toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(timeout -> {
+                    fail(new TimeoutException(timeout));
+                    thread.interrupt();
+                    return null;
+                });
+        try {
+            producer.flush();
+        } finally {
+            flushed.complete(null);
         }
     }
 
