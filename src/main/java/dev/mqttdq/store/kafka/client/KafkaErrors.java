@@ -19,6 +19,7 @@ import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.apache.kafka.common.errors.TransactionalIdAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.slf4j.Logger;
@@ -35,13 +36,19 @@ public final class KafkaErrors {
     public static StorageException of(String action, Throwable failure) {
 
         Throwable cause = failure;
-        while (cause.getCause() != null && !(cause instanceof ApiException) && !(cause instanceof StorageException)) {
+        while (cause.getCause() != null && isWrapper(cause)) {
             cause = cause.getCause();
         }
         log.atDebug().setCause(quotesCredentials(cause) ? null : failure).log("Kafka: {}", action);
         return cause instanceof StorageException known
                 ? known
                 : new StorageException(StorageException.Kind.IO, action + ": " + explain(cause));
+    }
+
+    /** The producer wraps a timeout of a transaction's record in an error that does not name it. */
+    private static boolean isWrapper(Throwable failure) {
+        return failure instanceof TransactionAbortableException
+                || !(failure instanceof ApiException || failure instanceof StorageException);
     }
 
     private static String explain(Throwable cause) {

@@ -17,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TransactionAbortableException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +69,14 @@ class KafkaClientsTest {
                                 KafkaErrors.of("cannot connect", failure).getMessage())
                         .contains("example.Absent", "engine.kafka.plugin_dir")
                         .doesNotContain("hidden"));
+    }
+
+    @Test
+    void anAbortedTransactionNamesItsCause() {
+        KafkaException failure = new KafkaException(
+                new TransactionAbortableException("retries exhausted", new TimeoutException("no metadata")));
+
+        assertThat(KafkaErrors.of("cannot write", failure)).hasMessageContaining("timeout: Kafka is unreachable");
     }
 
     @Test
