@@ -316,8 +316,9 @@ public final class SlotWriter implements Lease {
     }
 
     /**
-     * A commit flushes too, but checks for unsent records without a lock. With Kafka 4 it can overtake them, which fences
-     * the producer or commits only a part. A flush has no timeout, and with Kafka 3 it would last as long as an outage.
+     * A commit flushes too, but checks for unsent records without a lock. With Kafka 4 it can overtake them, which
+     * fences the producer or commits only a part. A flush has no timeout, and with Kafka 3 it would last as long as an
+     * outage.
      */
     private void flush(KafkaProducer<byte[], byte[]> producer) {
         CompletableFuture<Void> flushed = new CompletableFuture<>();
