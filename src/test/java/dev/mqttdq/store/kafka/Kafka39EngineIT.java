@@ -25,12 +25,17 @@ class Kafka39EngineIT extends KafkaEngineIT {
         try (KafkaCluster node = KafkaCluster.oldest();
                 KafkaEngine engine = connected(node, "outage")) {
             Lease lease = Objects.requireNonNull(engine.ownership().lease(owned(engine, engine.queueLog("q"))));
+            engine.catalog().update("key", any -> new byte[] {1}).join();
             node.killAll();
 
             CompletableFuture<?> write = lease.confirm();
+            CompletableFuture<?> update = engine.catalog().update("key", any -> new byte[] {2});
 
             await().atMost(Duration.ofSeconds(90)).until(write::isDone);
             assertThatThrownBy(write::join).hasMessageContaining("timeout: Kafka is unreachable");
+            await().atMost(Duration.ofSeconds(90)).until(update::isDone);
+            assertThatThrownBy(update::join)
+                    .hasMessageContaining("cannot write the catalog: timeout: Kafka is unreachable");
         }
     }
 }

@@ -136,7 +136,8 @@ public final class CatalogWriter implements AutoCloseable {
         List<Future<RecordMetadata>> sent =
                 records.values().stream().map(locked::send).toList();
         long end = sent.stream()
-                .mapToLong(record -> KafkaErrors.await(record).offset() + 1)
+                .map(record -> KafkaErrors.await(record, clients.deliveryTimeout()))
+                .mapToLong(written -> written.offset() + 1)
                 .max()
                 .orElse(0);
         // After sending, so that an owner who takes over later waits for the outcome of this transaction.

@@ -1,8 +1,10 @@
 package dev.mqttdq.store.kafka.client;
 
 import dev.mqttdq.store.StorageException;
+import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthenticationException;
@@ -130,7 +132,24 @@ public final class KafkaErrors {
         } catch (InterruptedException e) {
             throw new InterruptException(e);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException failure ? failure : new KafkaException(e);
+            throw unwrap(e);
         }
+    }
+
+    /** For a record of a transaction: with Kafka 3, the client does not time it out during an outage. */
+    public static <T> T await(Future<T> result, Duration timeout) {
+        try {
+            return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            throw new InterruptException(e);
+        } catch (ExecutionException e) {
+            throw unwrap(e);
+        } catch (java.util.concurrent.TimeoutException e) {
+            throw new TimeoutException(e);
+        }
+    }
+
+    private static RuntimeException unwrap(ExecutionException e) {
+        return e.getCause() instanceof RuntimeException failure ? failure : new KafkaException(e);
     }
 }
