@@ -40,9 +40,7 @@ record ClientTimeouts(
         return (int) Math.min(Integer.MAX_VALUE, value == null ? otherwise : Long.parseLong(value.strip()));
     }
 
-    /**
-     * How long a call of a transactional producer blocks. Two attempts to commit outlast the delivery of the records.
-     */
+    /** How long a call of a transactional producer blocks. Two attempts to commit get at least the delivery timeout. */
     int block() {
         return Math.max(COMMIT, delivery / 2);
     }

@@ -318,7 +318,7 @@ public final class SlotWriter implements Lease {
     /**
      * A commit flushes too, but checks for unsent records without a lock. With Kafka 4 it can overtake them, which
      * fences the producer or commits only a part. A flush has no timeout, and with Kafka 3 it would last as long as an
-     * outage.
+     * outage. Waiting for the records instead would add {@code linger.ms} to each commit.
      */
     private void flush(KafkaProducer<byte[], byte[]> producer) {
         CompletableFuture<Void> flushed = new CompletableFuture<>();
