@@ -20,8 +20,6 @@ import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.FieldSource;
 import org.springframework.util.FileSystemUtils;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -490,10 +488,9 @@ class HelmChartTest {
                 .isEqualTo(false);
     }
 
-    @ParameterizedTest
-    @FieldSource("dev.mqttdq.testkit.Releases#ALL")
-    void rendersTheDefaultValuesOfEachRelease(String release, @TempDir Path copy) throws IOException {
-        Path values = FULL.resolveSibling("values-" + release + ".yaml");
+    @Test
+    void rendersTheDefaultValuesOfTheLastRelease(@TempDir Path copy) throws IOException {
+        Path values = FULL.resolveSibling("released-values.yaml");
         Set<String> expected = render(template()).keySet();
 
         assertThat(render(template().withValuesFile(values))).containsOnlyKeys(expected);

@@ -51,16 +51,6 @@ class InstallationTest {
         assertThat(decoded(login, "cluster")).matches("[A-Za-z0-9]{32}").isNotEqualTo(decoded(login, "password"));
     }
 
-    @Test
-    void warnsAboutDeprecatedValues() throws IOException {
-        installation()
-                .withValuesFile(Path.of("src/test/resources/deployment/values-9966f4f.yaml"))
-                .call();
-
-        assertThat(release().at("/info/notes").asString())
-                .contains("perReplica is deprecated", "drain.command is deprecated");
-    }
-
     @ParameterizedTest
     @CsvSource({"'', true", "v1, false", "v2, false"})
     void warnsIfBridgesInApplicationGetTheEarlierDefaults(String defaults, boolean warns) throws IOException {

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -83,23 +82,13 @@ class KafkaFormatIT {
     @Test
     @Tag("ci")
     void format2HasUngrantedFiltersAndRestoredCopies(@TempDir Path directory) throws IOException {
-        openFormat2(false, directory);
-    }
 
-    /** Format 2 only adds data, which release 423ecbbd must tolerate during a rolling upgrade. */
-    @Test
-    @Tag("upgrades")
-    void theFormerReleaseOpensFormat2(@TempDir Path directory) throws IOException {
-        openFormat2(true, directory);
-    }
-
-    private static void openFormat2(boolean formerRelease, Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         Path fixture = Path.of("src/test/upgrade/kafka-format-2.json.gz");
         if (Boolean.getBoolean("fixture.record") && Files.notExists(fixture)) {
             recordFormat2(kafka, directory, fixture);
         }
-        String deployment = formerRelease ? "format-2-former" : "format-2-current";
+        String deployment = "format-2-current";
         try (Site site = new Site(kafka, deployment, directory, 1, "");
                 SessionsAndCopies state = new SessionsAndCopies(site.local, site.remote, false);
                 Subscriber cloud = Subscriber.to(site.remote, "state/#")) {
@@ -112,20 +101,12 @@ class KafkaFormatIT {
             state.createEmptySessions();
             Instance instance = site.instances.get(0);
             instance.configure(state.config());
-            if (formerRelease) {
-                instance.builder.release("423ecbbd");
-            }
 
             site.startAll();
             site.awaitBalanced(3);
 
             state.verifySessions(instance.process());
-            if (formerRelease) {
-                instance.send("POST", "/bridges/state/resume", "");
-                eventually(() -> assertThat(cloud.log().arrivals("state/z")).isNotEmpty());
-            } else {
-                state.verifyCopies(instance.process(), cloud.log());
-            }
+            state.verifyCopies(instance.process(), cloud.log());
             site.assertNoBugIsLogged();
         }
     }
@@ -143,7 +124,8 @@ class KafkaFormatIT {
                 "5d338352",
                 "c13f3419",
                 "6fdeb241",
-                "8abb615a"
+                "8abb615a",
+                "6bb7d018"
             })
     @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
@@ -188,25 +170,14 @@ class KafkaFormatIT {
         }
     }
 
-    static List<String> olderReleases() {
-        return Releases.olderFrom("423ecbbd");
-    }
-
     @Test
     @Tag("ci")
-    void instancesOfTheLatestReleaseUpgrade(@TempDir Path directory) {
-        instancesOfAReleaseUpgradeOneByOneWithABacklog(Releases.LATEST, directory);
-    }
-
-    @ParameterizedTest
-    @MethodSource("olderReleases")
-    @Tag("upgrades")
-    void instancesOfAReleaseUpgradeOneByOneWithABacklog(String release, @TempDir Path directory) {
+    void instancesOfTheLatestReleaseUpgradeOneByOneWithABacklog(@TempDir Path directory) {
         String bridges = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "");
-        try (Site site = new Site(KafkaCluster.shared(), "rolling-" + release, directory, 2, bridges);
+        try (Site site = new Site(KafkaCluster.shared(), "rolling", directory, 2, bridges);
                 Publisher publisher = Publisher.to(site.local);
                 Subscriber subscriber = Subscriber.to(site.remote, "#")) {
-            site.instances.forEach(instance -> instance.builder.release(release));
+            site.instances.forEach(instance -> instance.builder.release(Releases.LATEST));
             site.startAll();
             site.awaitBalanced(2);
             List<String> names = List.of("a", "b");

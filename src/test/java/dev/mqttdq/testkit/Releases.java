@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class Releases {
 
-    /** The commits of versions 0.1.0 to 0.13.0. */
+    /** The commits of versions 0.1.0 to 0.14.0. */
     public static final List<String> ALL = List.of(
             "9966f4f",
             "a2d9aea",
@@ -25,7 +25,8 @@ public final class Releases {
             "5d338352",
             "c13f3419",
             "6fdeb241",
-            "8abb615a");
+            "8abb615a",
+            "6bb7d018");
 
     public static final String LATEST = ALL.get(ALL.size() - 1);
 

@@ -67,6 +67,10 @@ class FixtureIT {
         return archives(ReleaseRecorder.LISTENER_SESSIONS);
     }
 
+    static List<String> compressedBacklog() throws IOException {
+        return archives(ReleaseRecorder.COMPRESSED_BACKLOG);
+    }
+
     private static List<String> archives(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString())
@@ -228,6 +232,16 @@ class FixtureIT {
     void clientsOfTheListenerKeepTheirSubscriptions(String fixture, @TempDir Path directory) throws IOException {
         Path data = restore(ReleaseRecorder.LISTENER_SESSIONS.resolve(fixture), directory);
         try (ListenerSessions state = new ListenerSessions("listener-" + fixture, data)) {
+            state.startAndVerify();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("compressedBacklog")
+    @Tag("slow")
+    void aCompressedBacklogArrivesOnceAndInOrder(String fixture, @TempDir Path directory) throws IOException {
+        Path data = restore(ReleaseRecorder.COMPRESSED_BACKLOG.resolve(fixture), directory);
+        try (CompressedBacklog state = new CompressedBacklog("compressed-" + fixture, data)) {
             state.startAndVerify();
         }
     }

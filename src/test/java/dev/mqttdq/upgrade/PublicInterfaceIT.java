@@ -3,7 +3,6 @@ package dev.mqttdq.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.cli.CommandLine;
-import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.ServiceProcess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fails when something that a release offered disappears, or changes its type or default. */
+/** Fails when something that the last release offered disappears, or changes its type or default. */
 class PublicInterfaceIT {
 
     @Test
@@ -61,10 +60,6 @@ class PublicInterfaceIT {
     }
 
     private static Set<String> recorded() throws IOException {
-        Set<String> entries = new TreeSet<>();
-        for (String release : Releases.ALL) {
-            entries.addAll(Files.readAllLines(ReleaseRecorder.DIRECTORY.resolve(release + "-interface.txt")));
-        }
-        return entries;
+        return new TreeSet<>(Files.readAllLines(ReleaseRecorder.INTERFACE));
     }
 }

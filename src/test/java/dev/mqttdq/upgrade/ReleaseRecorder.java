@@ -33,6 +33,8 @@ class ReleaseRecorder {
 
     static final Path DIRECTORY = Path.of("src/test/upgrade");
 
+    static final Path INTERFACE = DIRECTORY.resolve("interface.txt");
+
     static final Path SESSIONS_AND_COPIES = DIRECTORY.resolve("sessions-and-copies");
 
     static final Path BATCHES_AND_REPLAY = DIRECTORY.resolve("batches-and-replay");
@@ -43,9 +45,9 @@ class ReleaseRecorder {
     static final Path UNNAMED_CONTAINER = DIRECTORY.resolve("unnamed-container");
     static final Path SHARED_JOURNAL = DIRECTORY.resolve("shared-journal");
     static final Path LISTENER_SESSIONS = DIRECTORY.resolve("listener-sessions");
+    static final Path COMPRESSED_BACKLOG = DIRECTORY.resolve("compressed-backlog");
 
     private static final Set<String> RELEASES_BEFORE_FORMAT_4 = Set.of("9966f4f", "a2d9aea", "423ecbbd");
-    private static final Set<String> RELEASES_WITH_ONE_USAGE_TEXT = Set.of("9966f4f", "a2d9aea");
 
     /** A commit, or {@code format-<n>} for the packaged jar of the working tree. */
     private final String release = System.getProperty("record.release");
@@ -171,6 +173,18 @@ class ReleaseRecorder {
         zip(data, Files.createDirectories(LISTENER_SESSIONS).resolve(release + ".zip"));
     }
 
+    @Test
+    void compressedBacklog(@TempDir Path directory) throws IOException {
+        assumeFalse(
+                released && Releases.ALL.indexOf(release) < Releases.ALL.indexOf("6bb7d018"),
+                "earlier releases compress nothing");
+        Path data = directory.resolve("data");
+        try (CompressedBacklog state = new CompressedBacklog("record-compressed", data)) {
+            state.fillAndKill(() -> start(state.service));
+        }
+        zip(data, Files.createDirectories(COMPRESSED_BACKLOG).resolve(release + ".zip"));
+    }
+
     private ServiceProcess start(ServiceProcess.Builder service) {
         return (released ? service.release(release) : service.packaged())
                 .start()
@@ -186,22 +200,14 @@ class ReleaseRecorder {
 
     @Test
     void publicInterface(@TempDir Path directory) throws IOException {
-        assumeTrue(released, "only a release fixes an interface");
+        assumeTrue(release.equals(Releases.LATEST), "only the interface of the last release is promised");
         SortedSet<String> entries = PublicInterface.of(
                 Releases.source(release),
                 ServiceProcess.builder("record-" + release, directory.resolve("data"))
                         .release(release));
-        if (RELEASES_WITH_ONE_USAGE_TEXT.contains(release)) {
-            Matcher usage = Pattern.compile("\\.jar (\\w+)(.*)")
-                    .matcher(PublicInterface.run(Releases.jar(release), "route").output());
-            while (usage.find()) {
-                entries.add("cli " + usage.group(1) + flags(usage.group(2)));
-            }
-        } else {
-            addCommands("", entries);
-        }
+        addCommands("", entries);
         assertThat(entries).anyMatch(entry -> entry.startsWith("cli drain"));
-        Files.write(DIRECTORY.resolve(release + "-interface.txt"), entries);
+        Files.write(INTERFACE, entries);
     }
 
     /** Adds a command and, recursively, the subcommands that its help lists. */

@@ -41,21 +41,10 @@ class UpgradeIT {
         return Releases.olderFrom("9966f4f");
     }
 
-    /** The first release has another peer protocol. */
-    static List<String> olderPeers() {
-        return Releases.olderFrom("a2d9aea");
-    }
-
     @Test
     @Tag("ci")
     void theLatestReleaseKeepsItsData() {
         keepsBacklogQueuesAndBrokerSessions(Releases.LATEST);
-    }
-
-    @Test
-    @Tag("ci")
-    void aClusterOfTheLatestReleaseUpgrades() {
-        threeInstancesUpgradeOneByOneUnderTraffic(Releases.LATEST);
     }
 
     @ParameterizedTest
@@ -90,10 +79,9 @@ class UpgradeIT {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("olderPeers")
-    @Tag("upgrades")
-    void threeInstancesUpgradeOneByOneUnderTraffic(String release) {
+    @Test
+    @Tag("ci")
+    void threeInstancesOfTheLatestReleaseUpgradeOneByOneUnderTraffic() {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
                 .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
                         .property("mqtt-dq.node-name", "node-" + i))
@@ -106,7 +94,7 @@ class UpgradeIT {
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local)) {
             for (ServiceProcess.Builder builder : builders) {
-                nodes.add(builder.release(release)
+                nodes.add(builder.release(Releases.LATEST)
                         .property("mqtt-dq.cluster.enabled", "true")
                         .property(
                                 "mqtt-dq.cluster.peers",
