@@ -24,13 +24,8 @@ final class StoredSelections {
 
     private static final Logger log = LoggerFactory.getLogger(StoredSelections.class);
 
-    private static final int VERSION = 1;
-
-    /** Adds {@code unbatch}. Earlier releases must refuse such a bridge, and can still read the others. */
-    private static final int UNBATCH_VERSION = 2;
-
-    /** Written only while topics move, because that is when an earlier release would discard the history. */
-    private static final int MOVE_VERSION = 3;
+    /** Version 2 has added {@code unbatch}, and version 3 the state of a move of topics. */
+    private static final int VERSION = 3;
 
     /** The only character that no topic filter contains. */
     private static final String SEPARATOR = "\0";
@@ -81,7 +76,7 @@ final class StoredSelections {
     /** Does not wait for a shared catalog. */
     private void update(String bridge, SelectionHistory ifAbsent, UnaryOperator<SelectionHistory> change) {
         var unused = catalog.update(key(bridge), document -> {
-                    Properties stored = VersionedProperties.parse(document, catalog.locate(key(bridge)), MOVE_VERSION)
+                    Properties stored = VersionedProperties.parse(document, catalog.locate(key(bridge)), VERSION)
                             .properties();
                     return encode(change.apply(stored.isEmpty() ? ifAbsent : decode(stored)))
                             .encode();
@@ -120,10 +115,7 @@ final class StoredSelections {
         setUnlessEmpty(stored, "neighbours", String.join(",", history.neighbours()));
         setUnlessEmpty(stored, "bystanders", String.join(",", history.unaffectedBridges()));
         setUnlessEmpty(stored, "inherited", history.inherited());
-        if (history.moving()) {
-            return new VersionedProperties(MOVE_VERSION, stored);
-        }
-        return new VersionedProperties(selection.unbatch() ? UNBATCH_VERSION : VERSION, stored);
+        return new VersionedProperties(VERSION, stored);
     }
 
     private static void setUnlessEmpty(Properties target, String name, String value) {
@@ -189,7 +181,7 @@ final class StoredSelections {
     }
 
     private Properties read(String bridge) {
-        return VersionedProperties.read(catalog, key(bridge), MOVE_VERSION).properties();
+        return VersionedProperties.read(catalog, key(bridge), VERSION).properties();
     }
 
     private static String key(String bridge) {

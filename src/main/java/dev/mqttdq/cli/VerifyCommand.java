@@ -1,6 +1,5 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
@@ -79,9 +78,6 @@ final class VerifyCommand implements Callable<Integer> {
                 + (count == null ? "" : "&count=" + count) + (firstHop ? "&first_hop=true" : "") + "&timeout_s="
                 + timeout + "&observe=" + !unobserved + (withoutQos0 ? "&qos0=false" : "");
         JsonNode body = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
-        if (firstHop && !body.has("first_hop")) {
-            throw new CommandFailure(ExitCode.INVALID, "The service does not support --first-hop. Upgrade it");
-        }
         Verification result = Responses.read(body, Verification.class);
         if (json) {
             terminal.out().println(Json.pretty(body));

@@ -155,9 +155,6 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
     /** Stops the work of {@link #drainUnusedSessions} at shutdown. */
     protected void stopDraining() {}
 
-    /** Runs at shutdown, after the last change. */
-    protected void beforeStop() {}
-
     /** Whether the manager has to run at startup. */
     @SuppressWarnings("ReferenceEquality") // A reload counts even if the configuration is equal.
     protected boolean hasWork() {
@@ -455,7 +452,6 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
             quiesceAll(() -> {
                 sessionCleanup.stop();
                 stopDraining();
-                beforeStop();
                 end(all.values());
                 runDeferred();
             });

@@ -131,11 +131,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    protected void beforeStop() {
-        registry.compact();
-    }
-
-    @Override
     public void stop(ManagedQueue queue) {
         end(List.of(queue));
         stay(queue);

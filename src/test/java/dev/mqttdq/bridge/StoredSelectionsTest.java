@@ -22,8 +22,8 @@ class StoredSelectionsTest {
         assertThat(history.current().filter().matches("a/west/1")).isFalse();
         assertThat(history.previous()).singleElement().matches(former -> former.takes("a/west/1", "a/west/1"));
         selections.save("east", history.finished());
-        assertThat(file).content().startsWith("#version=1");
+        assertThat(file).content().startsWith("#version=3").doesNotContain("moving");
         selections.save("east", history);
-        assertThat(file).content().startsWith("#version=3");
+        assertThat(file).content().contains("moving");
     }
 }

@@ -6,18 +6,14 @@ import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.placement.Instances.Destination;
-import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.catalog.MessageClock;
-import java.time.Instant;
 import java.util.List;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.server.ResponseStatusException;
 
 /**
  * Receives messages from cluster peers, and responds once they are durable. {@code now} is the sender's message clock,
@@ -60,21 +56,6 @@ class QueueTransferController {
                         letter.givenUpAtMillis() + shift))
                 .toList();
         return PluginApi.json(queues.putDeadLetters(name, destination, local));
-    }
-
-    /** Older releases send wall-clock times. */
-    @PostMapping(QueueNode.PUT)
-    ResponseEntity<Void> singleDeadLetter(@RequestParam String name, @RequestBody ApplicationMessage message) {
-        DeadLetter letter = new DeadLetter(
-                message.withArrival(clock.toStamp(Instant.ofEpochMilli(message.arrivedAtMillis()))),
-                DropReason.MAX_DELIVERIES,
-                0,
-                "",
-                clock.millis());
-        if (queues.putDeadLetters(name, Destination.BACKLOG, List.of(letter)).contains(false)) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The message has no key in this queue");
-        }
-        return ResponseEntity.noContent().build();
     }
 
     private static ApplicationMessage shifted(ApplicationMessage message, long millis) {

@@ -35,10 +35,8 @@ final class QueueOutlines {
     void record(ServerAddress peer, QueueNode node) {
         var known = byPeer.getOrDefault(peer, Map.of());
         Map<Map<String, Object>, Optional<MessageQueueSettings>> parsed = new HashMap<>();
-        if (node.outlines() != null) {
-            for (Map<String, Object> outline : node.outlines()) {
-                parsed.put(outline, Objects.requireNonNullElseGet(known.get(outline), () -> parse(peer, outline)));
-            }
+        for (Map<String, Object> outline : node.outlines()) {
+            parsed.put(outline, Objects.requireNonNullElseGet(known.get(outline), () -> parse(peer, outline)));
         }
         byPeer.put(peer, parsed);
     }

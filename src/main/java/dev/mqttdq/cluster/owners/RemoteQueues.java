@@ -97,7 +97,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
 
     private QueueNode recordRelayProblems(ServerAddress peer, QueueNode node) {
         Map<String, String> problems = node.relayProblems();
-        if (problems == null || problems.isEmpty()) {
+        if (problems.isEmpty()) {
             relayReports.remove(peer);
         } else {
             relayReports.put(peer, new RelayReport(problems, loop.nanoTime()));

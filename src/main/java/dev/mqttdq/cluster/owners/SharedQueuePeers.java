@@ -207,9 +207,8 @@ public final class SharedQueuePeers extends RemoteQueues {
         return queue.name() + "/" + queue.id();
     }
 
-    /** An older release cannot tell, and must not keep queues from being created during an upgrade. */
     private static boolean routes(@Nullable QueueNode peer, QueueDefinition queue) {
-        return peer != null && (peer.routed() == null || peer.routed().contains(routeOf(queue)));
+        return peer != null && peer.routed().contains(routeOf(queue));
     }
 
     @Override

@@ -15,24 +15,21 @@ import org.jspecify.annotations.Nullable;
  * @param queues whether it has any
  * @param leaving the queues that another instance owns, but for which it still has messages
  * @param endpoint the endpoint of its listener; null while that accepts no connections
- * @param routed identifies the shared queues that its listener feeds; null from a release before 0.7.0
- * @param outlines the {@link #outline} of each queue that peers cannot know otherwise; null before 0.10.0
- * @param relayProblems describes its failing relays, by queue; null before 0.10.0
+ * @param routed identifies the shared queues that its listener feeds
+ * @param outlines the {@link #outline} of each queue that peers cannot know otherwise
+ * @param relayProblems describes its failing relays, by queue
  */
 public record QueueNode(
         String instance,
         boolean queues,
         List<String> leaving,
         @Nullable PeerListenerEndpoint endpoint,
-        @Nullable List<String> routed,
-        @Nullable List<Map<String, Object>> outlines,
-        @Nullable Map<String, String> relayProblems) {
+        List<String> routed,
+        List<Map<String, Object>> outlines,
+        Map<String, String> relayProblems) {
 
     /** The path of this endpoint on the REST API port; only for peers. */
     public static final String PATH = "/api/v5/queues/node";
-
-    /** Receives a single dead letter. Only older releases send to it, during a rolling upgrade. */
-    public static final String PUT = PATH + "/messages";
 
     /** Receives a batch of a former owner's backlog. */
     public static final String BACKLOG = PATH + "/backlog";
@@ -69,6 +66,6 @@ public record QueueNode(
 
     /** Only the fields whose change moves queues or relays. */
     public QueueNode placement() {
-        return new QueueNode(instance, queues, leaving, endpoint, routed, null, null);
+        return new QueueNode(instance, queues, leaving, endpoint, routed, List.of(), Map.of());
     }
 }

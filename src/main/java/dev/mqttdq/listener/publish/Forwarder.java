@@ -15,7 +15,6 @@ import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -212,11 +211,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
     }
 
     private void onResponse(ForwardedMessage entry, @Nullable RemoteException refusal) {
-        if (toPeer && refusal != null && refusal.code() > ReasonCodes.FIRST_ERROR) {
-            // A peer rejects a message with 0x80. Any other code comes from an older release, which is about to be
-            // replaced.
-            close();
-        } else if (inFlight.remove(entry)) {
+        if (inFlight.remove(entry)) {
             supervisor.progressed();
             markResponsive();
             entry.complete(refusal == null);

@@ -163,7 +163,6 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         List<String> wanted = consumer.filters();
         for (String filter : wanted) {
             if (!filters.contains(filter)) {
-                // A peer before 0.11.0 refuses them. It then sends all commands, and we reject those without a filter.
                 connection.subscribe(filter, 0, Qos.AT_LEAST_ONCE, 2, suback -> {});
             }
         }

@@ -115,15 +115,6 @@ public final class QueueRegistry implements RuntimeWarnings {
         file.mergeAdditions();
     }
 
-    /** Makes {@link #KEY} hold all stored queues, so that an earlier release finds them. */
-    public void compact() {
-        try {
-            file.mergeAdditions();
-        } catch (StorageException e) {
-            log.warn("Cannot compact the queue registry ({}); no queue is lost, but do not downgrade", e.getMessage());
-        }
-    }
-
     /**
      * False until a shared registry has been synchronized with the loaded catalog; queues may be missing until then.
      */

@@ -2,7 +2,6 @@ package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
-import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -35,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <pre>
  * {
- *   "version": 1,
+ *   "version": 4,
  *   "options": {…},                    as in PUT /queues/config; present only if set there
  *   "queues": [
  *     {"id": "…", "declared": false, "name": "…", "topic_filter": "…", …}   as in POST /queues
@@ -48,11 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class RegistryFile {
 
-    /** The lowest version that holds the content is written, so that older instances can read as much as possible. */
     private static final int VERSION = 4;
-
-    /** The first version with a file of additions. */
-    private static final int ADDITIONS_VERSION = 3;
 
     /** Up to this many queues, the main file is cheap enough to rewrite for each new one. */
     private static final int SMALL_QUEUES = 100;
@@ -154,7 +149,7 @@ final class RegistryFile {
                     StorageException.Kind.CORRUPT, problem + "; the service's status has the remedy");
         }
         if (!saved.containsAll(stranded)) {
-            catalog.write(strandedKey, encode(VERSION, null, stranded), Catalog.Durability.DURABLE);
+            catalog.write(strandedKey, encode(null, stranded), Catalog.Durability.DURABLE);
         }
         damages.add(problem + ". Stop the service, and move its entry from " + catalog.locate(strandedKey) + " to "
                 + catalog.locate(key) + ", with another name");
@@ -272,10 +267,7 @@ final class RegistryFile {
             write(next);
             return;
         }
-        catalog.write(
-                additionsKey,
-                encode(Math.max(ADDITIONS_VERSION, versionOf(next)), null, all),
-                Catalog.Durability.DURABLE);
+        catalog.write(additionsKey, encode(null, all), Catalog.Durability.DURABLE);
         additions = all;
         stored = next;
     }
@@ -296,7 +288,7 @@ final class RegistryFile {
             // Otherwise a crash could bring a deleted queue back. The next write fsyncs the removal of the additions.
             mergeAdditions();
         }
-        replace(encode(versionOf(next), next.options(), next.queues().values()));
+        replace(encode(next.options(), next.queues().values()));
         if (!additions.isEmpty()) {
             catalog.delete(additionsKey);
             additions = List.of();
@@ -304,9 +296,9 @@ final class RegistryFile {
         stored = next;
     }
 
-    private static byte[] encode(int version, @Nullable Options options, Collection<QueueDefinition> queues) {
+    private static byte[] encode(@Nullable Options options, Collection<QueueDefinition> queues) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("version", version);
+        tree.put("version", VERSION);
         if (options != null) {
             tree.put("options", EffectiveConfiguration.options(options));
         }
@@ -327,30 +319,6 @@ final class RegistryFile {
             }));
             known = document;
         }
-    }
-
-    private static int versionOf(Content content) {
-        return Stream.concat(
-                        content.queues().values().stream().map(QueueDefinition::settings),
-                        Stream.ofNullable(content.options())
-                                .map(Options::autoCreate)
-                                .flatMap(templates -> Stream.of(templates.regular(), templates.lastValue())))
-                .mapToInt(queue -> queue == null ? 1 : versionOf(queue))
-                .max()
-                .orElse(1);
-    }
-
-    private static int versionOf(MessageQueueSettings queue) {
-        if (queue.consumers() != null || queue.outcomeQueue() != null) {
-            return 4;
-        }
-        if (queue.hasGroups()
-                || queue.maxGroupMessages() < Long.MAX_VALUE
-                || queue.waitsWhenFull()
-                || !queue.unsubscribeGrace().isZero()) {
-            return 3;
-        }
-        return queue.source() == null ? 1 : 2;
     }
 
     private static Map<String, Object> entry(QueueDefinition queue) {

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -40,10 +39,6 @@ public final class MessageClock implements AgeClock, AutoCloseable {
 
     private static final String KEY = "clock.properties";
     private static final int VERSION = 4;
-
-    // Earlier releases can read a file that needs no newer key.
-    private static final int VERSION_WITHOUT_OVERLAPS = 3;
-    private static final int VERSION_WITHOUT_CORRECTIONS = 1;
 
     /** Smaller differences between the two clocks are measurement noise. */
     private static final long STEP_MILLIS = 2_000;
@@ -405,26 +400,13 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         Properties state = new Properties();
         state.setProperty("offset", Long.toString(alignment.offset()));
         state.setProperty("reached", Long.toString(now));
-        Map<String, String> lists = Map.of(
-                "setbacks",
-                setbacks.format(),
-                "corrections",
-                alignment.corrections().format(),
-                "downtimes",
-                alignment.downtimes().format());
-        int version = VERSION_WITHOUT_CORRECTIONS;
-        if (!lists.values().stream().allMatch(String::isEmpty)) {
-            lists.forEach(state::setProperty);
-            version = VERSION_WITHOUT_OVERLAPS;
-        }
-        if (!overlaps.all().isEmpty()) {
-            lists.forEach(state::setProperty);
-            state.setProperty("overlaps", overlaps.format());
-            version = VERSION;
-        }
+        state.setProperty("setbacks", setbacks.format());
+        state.setProperty("corrections", alignment.corrections().format());
+        state.setProperty("downtimes", alignment.downtimes().format());
+        state.setProperty("overlaps", overlaps.format());
         saveAt = now + SAVE_INTERVAL_MILLIS;
         try {
-            new VersionedProperties(version, state).write(catalog, KEY);
+            new VersionedProperties(VERSION, state).write(catalog, KEY);
         } catch (StorageException e) {
             log.warn("Cannot save the clock offset: {}; retrying in an hour", e.getMessage());
         }
