@@ -2,10 +2,12 @@ package dev.mqttdq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -14,19 +16,21 @@ import org.springframework.context.ConfigurableApplicationContext;
 @ExtendWith(OutputCaptureExtension.class)
 class GeneratedPasswordTest {
 
-    private static final Pattern PASSWORD = Pattern.compile("Using generated security password: (\\S+)");
-
     @Test
-    void generatesAPasswordAndLogsItOnce(CapturedOutput output) throws Exception {
+    void theGeneratedPasswordIsInAPrivateFileAndNotInTheLog(CapturedOutput output, @TempDir Path data)
+            throws Exception {
         SpringApplication application = new SpringApplication(ApiTestApplication.class);
         try (ConfigurableApplicationContext context = application.run(
-                "--server.port=0", "--management.server.port=0", "--spring.cloud.kubernetes.enabled=false")) {
+                "--server.port=0",
+                "--management.server.port=0",
+                "--spring.cloud.kubernetes.enabled=false",
+                "--mqtt-dq.data-dir=" + data)) {
             int port = Integer.parseInt(context.getEnvironment().getRequiredProperty("local.server.port"));
-            Matcher logged = PASSWORD.matcher(output);
+            Path file = data.resolve("operator-password");
+            String password = Files.readString(file).strip();
 
-            assertThat(logged.find()).isTrue();
-            String password = logged.group(1);
-            assertThat(logged.find()).isFalse();
+            assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+            assertThat(output).contains(file.toString()).doesNotContain(password);
             assertThat(new Http(port)
                             .withLogin("user:" + password)
                             .get(PluginApi.BASE + "/status")

@@ -19,9 +19,6 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
     private static final int MAX_CHARS = 256 << 10;
     private static final int MAX_ENTRY_CHARS = 16 << 10;
 
-    /** This logger's only entry is the generated operator password. */
-    private static final String PASSWORD_LOGGER = "UserDetailsServiceAutoConfiguration";
-
     private final PatternLayout layout = new PatternLayout();
     private final Deque<String> entries = new ArrayDeque<>();
     private int chars;
@@ -57,8 +54,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
     @Override
     protected synchronized void append(ILoggingEvent event) {
         // Libraries log request headers and message contents at the debug levels.
-        if (!event.getLevel().isGreaterOrEqual(ch.qos.logback.classic.Level.INFO)
-                || event.getLoggerName().endsWith(PASSWORD_LOGGER)) {
+        if (!event.getLevel().isGreaterOrEqual(ch.qos.logback.classic.Level.INFO)) {
             return;
         }
         String whole = layout.doLayout(event);

@@ -7,7 +7,10 @@ import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.loop.SerialLoop;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -31,6 +34,12 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
     private final Optional<PasswordFileUsers> operators;
     private final Optional<PasswordFileUsers> viewers;
     private final SerialLoop loop;
+
+    /**
+     * The operator's hash of each name that has been in both files. Such a name is locked out until that line changes
+     * or goes: otherwise the loss of its viewer line would make it an operator.
+     */
+    private volatile Map<String, Secret> ambiguous = Map.of();
 
     private volatile List<String> nameWarnings = List.of();
 
@@ -65,7 +74,19 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
     }
 
     private void checkNames() {
-        List<String> found = files.warnings(names(operators), names(viewers));
+        Map<String, Secret> locked = new HashMap<>();
+        operators.ifPresent(file -> {
+            for (String name : file.names()) {
+                Secret hash = file.hash(name);
+                if (hash != null && isAmbiguous(name, hash)) {
+                    locked.put(name, hash);
+                }
+            }
+        });
+        ambiguous = Map.copyOf(locked);
+        Set<String> claimed = new HashSet<>(names(viewers));
+        claimed.addAll(locked.keySet());
+        List<String> found = files.warnings(names(operators), claimed);
         found.stream().filter(warning -> !nameWarnings.contains(warning)).forEach(log::warn);
         nameWarnings = found;
     }
@@ -74,9 +95,20 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
         return users.map(PasswordFileUsers::names).orElse(Set.of());
     }
 
-    /** A name in both files is a viewer. */
+    private boolean isAmbiguous(String name, Secret operatorHash) {
+        return operatorHash.equals(ambiguous.get(name))
+                || viewers.map(file -> file.hash(name)).isPresent();
+    }
+
+    /** A name that is in both files has no account. */
     Optional<UserDetails> find(String name) {
-        return find(viewers, name, viewerRoles).or(() -> find(operators, name));
+        Secret operatorHash = operators.map(file -> file.hash(name)).orElse(null);
+        if (operatorHash == null) {
+            return find(viewers, name, viewerRoles);
+        }
+        return isAmbiguous(name, operatorHash)
+                ? Optional.empty()
+                : find(operators, name, SecurityConfiguration.OPERATOR);
     }
 
     private static Optional<UserDetails> find(Optional<PasswordFileUsers> users, String name, String... roles) {

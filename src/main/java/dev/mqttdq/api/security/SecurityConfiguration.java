@@ -6,6 +6,7 @@ import dev.mqttdq.cluster.view.PeerAccess;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.reload.AccountFiles;
 import dev.mqttdq.config.source.ServiceProperties;
+import dev.mqttdq.file.GeneratedPassword;
 import dev.mqttdq.login.PasswordAuthenticator;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.catalog.Catalog;
@@ -14,14 +15,19 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.security.autoconfigure.SecurityProperties;
 import org.springframework.boot.security.autoconfigure.actuate.web.servlet.EndpointRequest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -40,6 +46,7 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.core.userdetails.UsernameNotFoundException;
 import org.springframework.security.crypto.factory.PasswordEncoderFactories;
+import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.access.intercept.AuthorizationFilter;
 import org.springframework.security.web.authentication.www.BasicAuthenticationFilter;
@@ -47,17 +54,22 @@ import org.springframework.security.web.authentication.www.BasicAuthenticationFi
 /**
  * Requires HTTP Basic authentication on both ports, except for health and Prometheus metrics on the management port,
  * and for peer requests with the cluster secret. The operator is {@code spring.security.user}; without a configured
- * password, Spring Boot generates one at each start and logs it once. {@code mqtt-dq.viewer} has read-only access.
+ * password, it has a {@link GeneratedPassword}. {@code mqtt-dq.viewer} has read-only access.
  * {@link PersonalAccounts} adds further accounts of both roles.
  */
 @Configuration(proxyBeanMethods = false)
-@EnableConfigurationProperties(ServiceProperties.class)
+@EnableConfigurationProperties({ServiceProperties.class, SecurityProperties.class})
 public class SecurityConfiguration {
+
+    private static final Logger log = LoggerFactory.getLogger(SecurityConfiguration.class);
 
     /** The role of a viewer that may see message payloads. */
     public static final String PAYLOADS = "PAYLOADS";
 
     public static final String VIEWER = "VIEWER";
+
+    /** The only role that may change anything. */
+    static final String OPERATOR = "OPERATOR";
 
     /** The role of a peer that forwards a user's request, in addition to that user's roles. */
     public static final String INSTANCE = "INSTANCE";
@@ -85,7 +97,34 @@ public class SecurityConfiguration {
                 "spring.security.reached.filter.name", name -> name.replaceFirst("[$][$]Lambda.*", ""));
     }
 
-    /** It must not be a {@link UserDetailsService}: Spring Boot would then not create the built-in operator. */
+    /** The built-in operator. It replaces Spring Boot's, which would log a generated password. */
+    @Bean
+    UserDetailsService operator(SecurityProperties security, ServiceProperties properties) {
+        SecurityProperties.User user = security.getUser();
+        String password = user.isPasswordGenerated() ? generatedPassword(user, properties) : user.getPassword();
+        return new InMemoryUserDetailsManager(User.withUsername(user.getName())
+                .password(password.matches("(?s)\\{.+}.*") ? password : "{noop}" + password)
+                .roles(OPERATOR)
+                .build());
+    }
+
+    /** Without the file, nobody knows the password, but the messages keep flowing. */
+    private static String generatedPassword(SecurityProperties.User user, ServiceProperties properties) {
+        GeneratedPassword generated = new GeneratedPassword(Path.of(properties.dataDir()));
+        try {
+            String password = generated.readOrCreate();
+            log.info("The password of the user '{}' is in {}", user.getName(), generated.file());
+            return password;
+        } catch (IOException e) {
+            log.warn(
+                    "Cannot use {} ({}), so the user '{}' cannot log in; set SPRING_SECURITY_USER_PASSWORD",
+                    generated.file(),
+                    e.toString(),
+                    user.getName());
+            return user.getPassword();
+        }
+    }
+
     @Bean(initMethod = "startPolling")
     PersonalAccounts personalAccounts(
             ConfigurableEnvironment environment, ServiceProperties properties, LongSupplier nanoTime) {
@@ -128,10 +167,10 @@ public class SecurityConfiguration {
                                 .permitAll()
                                 .requestMatchers(QueueNode.PATH + "/**")
                                 .hasRole(INSTANCE)
-                                .requestMatchers(request -> !isRead(request) && isViewer(request))
-                                .denyAll()
+                                .requestMatchers(SecurityConfiguration::isRead)
+                                .hasAnyRole(OPERATOR, VIEWER)
                                 .anyRequest()
-                                .authenticated())
+                                .hasRole(OPERATOR))
                 .addFilterBefore(
                         (request, response, chain) -> {
                             authenticatePeer((HttpServletRequest) request, peers, forwarded);
@@ -204,8 +243,9 @@ public class SecurityConfiguration {
         return READS.contains(request.getMethod());
     }
 
+    /** True for every account that is not an operator. */
     public static boolean isViewer(HttpServletRequest request) {
-        return request.isUserInRole(VIEWER);
+        return !request.isUserInRole(OPERATOR);
     }
 
     /** Whether the request is a peer's read of this node's view. This grants no other access. */
@@ -223,7 +263,11 @@ public class SecurityConfiguration {
                 || !peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION))) {
             return;
         }
+        // The peer has authenticated the user, and lists the roles only of a viewer.
         String roles = Objects.requireNonNullElse(request.getHeader(PeerAccess.ROLES), "");
+        if (roles.isEmpty()) {
+            roles = OPERATOR;
+        }
         List<SimpleGrantedAuthority> authorities = Stream.concat(Stream.of(INSTANCE), Stream.of(roles.split(",")))
                 .map(role -> new SimpleGrantedAuthority("ROLE_" + role))
                 .toList();

@@ -47,7 +47,7 @@ public enum LocalPort {
     }
 
     /** Other programs use these variable names too, and the credentials must not reach their servers. */
-    private static boolean isOfThisMachine(String host) {
+    static boolean isOfThisMachine(String host) {
         try {
             InetAddress address = InetAddress.getByName(host);
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;

@@ -1,12 +1,14 @@
 package dev.mqttdq.cli.support;
 
-import dev.mqttdq.config.value.ProcessText;
+import dev.mqttdq.file.GeneratedPassword;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Base64;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLHandshakeException;
@@ -55,7 +57,8 @@ public final class ServiceClient {
                 paramLabel = "URL",
                 description = {
                     "Service URL (default: MQTT_DQ_URL, or localhost on SERVER_PORT or 8080).",
-                    "Credentials: SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD."
+                    "Credentials: SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD,",
+                    "or the generated password in MQTT_DQ_DATA_DIR (default: ./data)."
                 })
         @Nullable
         String url;
@@ -147,7 +150,7 @@ public final class ServiceClient {
             http.setReadTimeout(TIMEOUT_MILLIS);
             http.setInstanceFollowRedirects(false);
             http.setRequestProperty("Accept", "*/*");
-            String password = terminal.variables().apply("SPRING_SECURITY_USER_PASSWORD");
+            String password = password(http.getURL().getHost());
             if (password != null) {
                 String credentials = terminal.variable("SPRING_SECURITY_USER_NAME", "user") + ":" + password;
                 http.setRequestProperty(
@@ -163,6 +166,16 @@ public final class ServiceClient {
         } catch (IOException | IllegalArgumentException e) {
             throw unreachable(e);
         }
+    }
+
+    /** The generated password belongs to the service on this machine, and must not reach another server. */
+    private @Nullable String password(String host) throws IOException {
+        String configured = terminal.variable("SPRING_SECURITY_USER_PASSWORD", "");
+        if (!configured.isEmpty()) {
+            return configured;
+        }
+        GeneratedPassword generated = new GeneratedPassword(Path.of(terminal.variable("MQTT_DQ_DATA_DIR", "data")));
+        return Files.isReadable(generated.file()) && LocalPort.isOfThisMachine(host) ? generated.read() : null;
     }
 
     private HttpURLConnection connect(String method, String path, @Nullable String body) {
@@ -181,15 +194,10 @@ public final class ServiceClient {
     private CommandFailure rejected(HttpURLConnection http) throws IOException {
         int status = http.getResponseCode();
         if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
-            if (ProcessText.isCorrupted(terminal.variable("SPRING_SECURITY_USER_NAME", "")
-                    + terminal.variable("SPRING_SECURITY_USER_PASSWORD", ""))) {
-                return new CommandFailure(
-                        ExitCode.UNREACHABLE,
-                        "Authentication failed: the user name or password " + ProcessText.problem() + ".");
-            }
             return new CommandFailure(
                     ExitCode.UNREACHABLE,
-                    "Authentication failed. Check SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD.");
+                    "Authentication failed. Check SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD."
+                            + " For the generated password, MQTT_DQ_DATA_DIR must name the data directory, and you must be allowed to read it.");
         }
         try (InputStream error = http.getErrorStream()) {
             boolean explained =

@@ -111,8 +111,9 @@ public record AccountFiles(Source operators, Source viewers, Predicate<String> i
                 .filter(isBuiltIn.negate())
                 .toList();
         if (!inBoth.isEmpty()) {
-            warnings.add(OPERATORS + " and " + VIEWERS + " both list " + PasswordFile.listed(inBoth)
-                    + ". The viewer's password and role apply while that line is readable; keep only one line");
+            warnings.add(
+                    OPERATORS + " and " + VIEWERS + " both list " + PasswordFile.listed(inBoth)
+                            + ". That name is locked out; remove its operator line, or remove its viewer line and change the operator's password");
         }
         return warnings;
     }

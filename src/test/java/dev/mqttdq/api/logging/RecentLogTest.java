@@ -8,7 +8,6 @@ import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
-import org.springframework.boot.security.autoconfigure.UserDetailsServiceAutoConfiguration;
 
 class RecentLogTest {
 
@@ -22,12 +21,11 @@ class RecentLogTest {
     }
 
     @Test
-    void omitsDebugEntriesAndTheGeneratedPassword() {
-        context.getLogger(UserDetailsServiceAutoConfiguration.class).warn("Using generated security password: hunter2");
+    void omitsDebugEntries() {
         context.getLogger("http").debug("Authorization: Basic aHVudGVyMg==");
         context.getLogger("bridge").warn("dropped {}", "a\nb", new IOException("disk full"));
 
-        assertThat(recent.text()).contains("WARN", "dropped a\\nb", "disk full").doesNotContain("hunter2", "Basic");
+        assertThat(recent.text()).contains("WARN", "dropped a\\nb", "disk full").doesNotContain("Basic");
     }
 
     @Test

@@ -54,21 +54,35 @@ class PersonalAccountsTest {
     }
 
     @Test
-    void aNameInBothFilesIsAViewer() throws IOException {
-        write("operators", "alice:" + HASH);
+    void aNameInBothFilesIsLockedOut() throws IOException {
+        write("operators", "alice:" + HASH, "bob:" + HASH);
         write("viewers", "alice:" + OTHER_HASH);
 
         PersonalAccounts accounts = open(files());
 
-        assertThat(accounts.find("alice").orElseThrow().getPassword()).endsWith(OTHER_HASH);
-        assertThat(accounts.find("alice").orElseThrow().getAuthorities())
+        assertThat(accounts.find("alice")).isEmpty();
+        assertThat(accounts.find("bob").orElseThrow().getAuthorities())
                 .extracting(GrantedAuthority::getAuthority)
-                .containsExactly("ROLE_VIEWER");
-        assertThat(accounts.warnings()).singleElement().asString().contains("both list alice");
+                .containsExactly("ROLE_OPERATOR");
+        assertThat(accounts.warnings()).singleElement().asString().contains("both list alice", "locked out");
     }
 
     @Test
-    void theWarningAboutBothFilesEndsWithItsCause() throws IOException {
+    void theLossOfTheViewersFileMakesNobodyAnOperator() throws IOException {
+        write("operators", "alice:" + HASH);
+        write("viewers", "alice:" + HASH);
+        PersonalAccounts accounts = open(files());
+
+        Files.delete(directory.resolve("viewers"));
+
+        for (int second = 0; second < 60; second++) {
+            pollFor(1, accounts);
+            assertThat(accounts.find("alice")).isEmpty();
+        }
+    }
+
+    @Test
+    void theLockOutEndsWhenTheOperatorLineChanges() throws IOException {
         write("operators", "alice:" + HASH);
         write("viewers", "alice:" + HASH, "carol:" + HASH);
         PersonalAccounts accounts = open(files());
@@ -76,8 +90,14 @@ class PersonalAccountsTest {
         write("viewers", "carol:" + HASH);
         pollFor(2, accounts);
 
+        assertThat(accounts.find("alice")).isEmpty();
+        assertThat(accounts.warnings()).singleElement().asString().contains("locked out");
+
+        write("operators", "alice:" + OTHER_HASH);
+        pollFor(2, accounts);
+
         assertThat(accounts.warnings()).isEmpty();
-        assertThat(accounts.find("alice").orElseThrow().getAuthorities()).isEmpty();
+        assertThat(accounts.find("alice").orElseThrow().getPassword()).endsWith(OTHER_HASH);
     }
 
     @Test
