@@ -1,6 +1,6 @@
 import {useCallback, useEffect, useMemo, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {LISTENER, LOCAL, SECTIONS, fieldsOf, itemWithoutDefaults, submitted, withV2Defaults, withoutDefaults} from './draft.js';
+import {LISTENER, LOCAL, SECTIONS, fieldsOf, itemWithoutDefaults, submitted, withoutDefaults} from './draft.js';
 
 /** How long somebody pauses before the service is asked what it thinks of the draft. */
 const PAUSE = 400;
@@ -9,34 +9,12 @@ const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: nu
 
 /** The configuration in force without its defaults, and what is to be known to change it. */
 export async function read() {
-  const [ofV1, {shown, tag}] = await Promise.all([api.schema(), api.configuration()]);
-  const isV2 = shown.defaults === 'v2';
-  const adoptsV2 = !isV2 && !shown.read_only && await isUnused(shown);
-  const schema = isV2 || adoptsV2 ? withV2Defaults(ofV1) : ofV1;
-  const tree = {...adoptsV2 && {defaults: 'v2'}, ...withoutDefaults(shown, schema)};
+  const [schema, {shown, tag}] = await Promise.all([api.schema(), api.configuration()]);
+  const tree = withoutDefaults(shown, schema);
   return {
-    isV2, adoptsV2,
     listener: shown.queues?.listener ?? {},
     schema, tree, readOnly: shown.read_only ?? null, base: {tag, generation: shown.generation, source: shown.source, tree},
   };
-}
-
-/**
- * Whether nothing relies on the present defaults.
- * @param {{remotes: object, bridges: object, queues?: {declare?: object}}} shown
- */
-async function isUnused({remotes, bridges, queues}) {
-  return Object.keys({...remotes, ...bridges, ...queues?.declare}).length === 0
-    // Queues that are disabled respond with 503.
-    && await api.queues().then(all => all.length === 0, refusal => refusal.message === 'Not enabled');
-}
-
-/** Writes `defaults = v2` on an unused instance. Call it before creating something outside the configuration. */
-export async function adoptV2Defaults() {
-  const {adoptsV2, tree, base: {generation, source, tag}} = await read();
-  if (adoptsV2) {
-    await api.replace({generation, source, ...tree}, tag);
-  }
 }
 
 /**

@@ -32,7 +32,7 @@ function leaves({properties, required = []}, group) {
 
 /** What holds where nothing is set, as far as it is known. */
 export function defaultOf(spec, name) {
-  return spec.default ?? spec.examples?.[0].replace('<name>', name) ?? '';
+  return spec['x-derived-default'] ?? spec.default ?? spec.examples?.[0].replace('<name>', name) ?? '';
 }
 
 export function valueOf(item, key) {
@@ -90,7 +90,7 @@ export function withoutDefaults(tree, schema) {
 
 export function itemWithoutDefaults(item, name, fields) {
   return fields
-    .filter(field => !field.required && !field.spec.shownOnlyIfSet)
+    .filter(field => !field.required && !('x-derived-default' in field.spec))
     .filter(({key, spec}) => ['', String(defaultOf(spec, name))].includes(String(valueOf(item, key))))
     .reduce((rest, {key}) => withValue(rest, key, undefined), item);
 }
@@ -104,28 +104,12 @@ export function submitted({local, listener, ...others}, saved) {
   return isKept ? others : {...others, local: {server: 'localhost:1883', ...local}};
 }
 
-const V2_DEFAULTS = {
-  bridges: {proto_ver: 'as the remote', proto_fallback: true, clientid_prefix: 'unique to this site', keepalive_s: 'as the remote', max_inflight: 'auto',
-    connect_on_demand: true},
-  remotes: {'ssl.verify': 'verify_peer', clientid_prefix: 'unique to this site', watch_drops: false},
-  local: {'ssl.verify': 'verify_peer'},
-};
-
-/** The schema for defaults = v2. The service shows these settings only if they are set, so they are never dropped. */
-export function withV2Defaults(schema) {
-  const copy = structuredClone(schema);
-  Object.entries(V2_DEFAULTS).forEach(([section, defaults]) => fieldsOf(copy, section)
-    .filter(({key}) => key in defaults)
-    .forEach(({key, spec}) => Object.assign(spec, {default: defaults[key], shownOnlyIfSet: true})));
-  return copy;
-}
-
 /** What a new item starts as. */
 export function blank(tree, section) {
   const remotes = Object.keys(tree.remotes);
   return section === 'remotes'
     ? {server: ''}
-    : {remote: remotes.length === 1 ? remotes[0] : '', filter_topic: '', remote_topic: '${topic}'};
+    : {remote: remotes.length === 1 ? remotes[0] : '', filter_topic: ''};
 }
 
 /** [section, name] of what a problem's key stands for; null where it is nothing that has a form. */

@@ -15,9 +15,6 @@ const START = {
   direct: false, device_username: '', device_password: '', device_address: '127.0.0.1', device_certfile: '', device_keyfile: '',
 };
 
-/** Sites that share a client ID disconnect each other. Short enough for MQTT 3.1.1's 23 characters, also in a cluster. */
-const CLIENT_ID_PREFIX = `dq-${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}-`;
-
 const OUTCOMES = {verified: 'The message has arrived', acknowledged_not_verified: 'Acknowledged, not verified', failed: 'Verification failed'};
 
 const SOURCE = [
@@ -84,9 +81,9 @@ function withCertificates(ssl, values) {
 }
 
 /** The configuration with what was typed. */
-function filled({tree, defaults}, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, max_publish_rate, ...source}, version) {
+function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, max_publish_rate, ...source}) {
   const before = tree.remotes[remote] ?? {};
-  const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {verify: 'verify_peer', ...before.ssl, enable: tls};
+  const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {...before.ssl, enable: tls};
   const next = withItem(tree, 'remotes', remote, {
     ...before, server,
     ...username && {username},
@@ -97,11 +94,11 @@ function filled({tree, defaults}, {remote, server, username, password, tls, brid
   if (local.length > 0 && !source.direct) {
     next.local = Object.fromEntries(local);
   }
-  return withItem({...next, defaults}, 'bridges', bridge, {
-    remote, filter_topic: filter_topic || 'mqtt-dq/test', remote_topic, proto_ver: version,
+  return withItem(next, 'bridges', bridge, {
+    remote, filter_topic: filter_topic || 'mqtt-dq/test',
+    ...remote_topic !== START.remote_topic && {remote_topic},
     ...max_publish_rate && {max_publish_rate: Number(max_publish_rate)},
     ...source.direct && {source: 'listener'},
-    ...defaults === 'v1' && {clientid_prefix: CLIENT_ID_PREFIX, max_inflight: 'auto'},
   });
 }
 
@@ -118,22 +115,13 @@ export function FirstRun() {
       setConfig(found);
     }, setRefusal);
   }, []);
-  const send = (request, version) => {
-    const {base: {generation, source, tag}, tree, isV2, adoptsV2} = config;
-    // Existing remotes and queues keep their defaults.
-    const defaults = isV2 || adoptsV2 ? 'v2' : 'v1';
-    return request({generation, source, ...filled({tree, defaults}, values, version)}, tag);
+  const send = request => {
+    const {base: {generation, source, tag}, tree} = config;
+    return request({generation, source, ...filled(tree, values)}, tag);
   };
-  // Only MQTT 5 reports rejected messages, so it is preferred. A failure says nothing about the versions that the remote accepts.
-  const negotiate = async () => {
-    const test = async version => ({...await send(tree => api.testRemote(values.remote, tree), version), version});
-    const newest = await test('v5');
-    // MQTT 3.1.1 has no password without a user name.
-    const mayBeOlder = !newest.ok && newest.steps.at(-1).step === 'mqtt' && (values.username || !values.password);
-    return mayBeOlder ? test('v4') : newest;
-  };
-  const [result, run] = useTrial(negotiate);
-  const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree), 'v5'));
+  const test = () => send(tree => api.testRemote(values.remote, tree));
+  const [result, run] = useTrial(test);
+  const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree)));
   const [saving, setSaving] = useState(false);
   const [failed, setFailed] = useState(null);
   const save = async event => {
@@ -143,10 +131,10 @@ export function FirstRun() {
     setRefusal(null);
     setFailed(null);
     try {
-      const connection = untested ? {ok: true, version: 'v5'} : await negotiate();
+      const connection = untested ? {ok: true} : await test();
       if (connection.ok) {
         const devices = values.direct && {listener: await withDevice(config.listener, values)};
-        await send((tree, tag) => api.replace({...tree, ...devices}, tag), connection.version);
+        await send((tree, tag) => api.replace({...tree, ...devices}, tag));
         location.hash = `#/first/${values.bridge}`;
         return;
       }
@@ -234,15 +222,13 @@ function ByHand({why}) {
       <p>${why}. To create bridges here, give this service a writable configuration file. For a systemd
         service, see "Permissions" in docs/install/systemd.md; otherwise restart it with <code>--config=FILE</code>.</p>
       <p>You can also edit the file directly. A bridge starts as soon as you save it:</p>
-      <pre tabindex="0">${`defaults = v2
-remotes {
+      <pre tabindex="0">${`remotes {
   cloud { server = "broker.example.com:1883" }
 }
 bridges {
   to-cloud {
     remote = cloud
     filter_topic = "devices/#"
-    remote_topic = "\${topic}"
   }
 }`}</pre>
     </section>`;

@@ -51,7 +51,8 @@ function Field({id, field: {key, label, help, spec, required}, name, value, befo
       ${spec.writeOnly ? html`<${SecretInput} ...${common} keepable=${before === MASK} />`
         : key === 'remote' || key === 'source' ? html`<${Choice} ...${common} choices=${[...new Set(['', ...remotes, LOCAL, key === 'source' ? 'listener' : ''])]} />`
         : isList(spec) ? html`<${Lines} ...${common} />`
-        : spec.type === 'boolean' ? html`<${Switch} ...${common} />`
+        : spec.type === 'boolean' && !('x-derived-default' in spec) ? html`<${Switch} ...${common} />`
+        : spec.type === 'boolean' ? html`<${Choice} ...${common} fallback=${`automatic: ${common.fallback}`} choices=${['', true, false]} />`
         : spec.enum ? html`<${Choice} ...${common} choices=${['', ...spec.enum]} />`
         : html`<${Text} ...${common} />`}
       <p class="hint" id=${`${id}-hint`}>

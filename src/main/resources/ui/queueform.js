@@ -1,6 +1,5 @@
 import {html, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {adoptV2Defaults} from './configuration.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'outcome_queue', 'source'];
@@ -50,9 +49,6 @@ export function QueueForm({queue, onClose, onSaved}) {
     event.preventDefault();
     setSaving(true);
     try {
-      if (!existing) {
-        await adoptV2Defaults();
-      }
       const {losses = []} = existing && confirmed !== values ? await api.previewQueue(queue.name, body(values)) : {};
       if (losses.length > 0) {
         setConfirmed(values);

@@ -4,6 +4,7 @@ import dev.mqttdq.cli.CommandLine;
 import dev.mqttdq.config.reload.ConfigMapStartup;
 import dev.mqttdq.config.source.SecretFiles;
 import dev.mqttdq.config.source.ServiceProperties;
+import dev.mqttdq.host.HttpAddresses;
 import dev.mqttdq.host.ImageDataDirectory;
 import dev.mqttdq.host.JournalPriorities;
 import dev.mqttdq.mqtt.transport.NativeCrypto;
@@ -66,6 +67,8 @@ public class MqttDqApplication {
             SpringApplication application = new SpringApplication(MqttDqApplication.class);
             application.addListeners(new ConfigMapStartup(), new ImageDataDirectory(), new JournalPriorities());
             application.addInitializers(context -> {
+                HttpAddresses.addDefaults(
+                        context.getEnvironment(), ServiceProperties.hasPeers(context.getEnvironment()));
                 if (ServiceProperties.of(context.getEnvironment()).nativeCrypto()) {
                     NativeCrypto.OF_PROCESS.enable();
                 }

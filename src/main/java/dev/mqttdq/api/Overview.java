@@ -5,7 +5,6 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.Reload;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.response.ClusterStatus;
 import dev.mqttdq.response.PageMeta;
 import dev.mqttdq.store.engine.OrphanQueue;
@@ -39,9 +38,6 @@ public record Overview(
             LastReload lastReload,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings,
 
-            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            String defaults,
-
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> notes) {}
 
     @JsonNaming(SnakeCaseStrategy.class)
@@ -74,7 +70,6 @@ public record Overview(
                         last.waitingEdits(),
                         last.copySavedAt()),
                 state.warnings(),
-                state.configuration().defaults() == Defaults.V2 ? "v2" : null,
                 state.configuration().notes());
         Paging.Page<BridgeSnapshot> page = paging.select(view.bridges(), BridgeSnapshot::name, false);
         return new Overview(

@@ -3,7 +3,6 @@ package dev.mqttdq.cli;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Terminal;
-import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.version.BuildInfo;
@@ -126,13 +125,6 @@ public final class CommandLine {
     }
 
     public int run(String... arguments) {
-        for (int index = 0; index < arguments.length; index++) {
-            // In a UTF-8 locale, the user may be selecting a topic that does contain U+FFFD.
-            if (ProcessText.isCorrupted(arguments[index]) && !ProcessText.isUtf8Locale()) {
-                terminal.err().println("Argument " + (index + 1) + " " + ProcessText.problem() + ".");
-                return ExitCode.USAGE;
-            }
-        }
         int exitCode = execute(arguments);
         if (terminal.out().checkError() && !writesToPipe()) {
             terminal.err().println("Cannot write to standard output; the output is incomplete.");

@@ -3,10 +3,11 @@ package dev.mqttdq.cli;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ServiceProperties;
-import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.file.PrivateFiles;
+import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
@@ -32,6 +34,7 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
 
     private static final Logger log = LoggerFactory.getLogger(ConfigFileOption.class);
     private static final String PROPERTY = "mqtt-dq.config-file";
+    private static final String DATA_DIR = "mqtt-dq.data-dir";
     private static final Pattern MANAGED = Pattern.compile(
             "(?i)mqtt[-_.]?dq[._](bridges|remotes|queues|cluster|kubernetes|engine[._]kafka).*|KUBERNETES_SERVICE_HOST");
 
@@ -44,12 +47,46 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                 .forEach(name ->
                         log.warn("Unknown option {}; settings have the form --mqtt-dq.NAME=VALUE, see --help", name));
         warnOfStrayArguments(event.getArgs());
-        warnOfCorruptedText(event.getArgs());
         fromArguments(List.of(event.getArgs()))
                 .or(() -> isService(event) ? defaultFile(environment) : Optional.empty())
                 .ifPresent(file -> environment
                         .getPropertySources()
                         .addFirst(new MapPropertySource("configFileOption", Map.of(PROPERTY, file))));
+        if (isService(event)) {
+            refuseStrayDataDirectory(environment);
+        }
+    }
+
+    /** The same command in another directory would start empty, and strand the messages of the first one. */
+    private static void refuseStrayDataDirectory(ConfigurableEnvironment environment) {
+        ServiceProperties properties = ServiceProperties.of(environment);
+        String file = properties.configFile();
+        boolean isChosen =
+                !Binder.get(environment).bind(DATA_DIR, String.class).orElse("").isBlank();
+        if (file == null || isChosen || ServiceProperties.usesKafka(environment)) {
+            return;
+        }
+        Path dataDir = Path.of(properties.dataDir()).toAbsolutePath().normalize();
+        // The working directory is a real path, but the name of the file may lead through a symbolic link.
+        Path beside = dataDir.resolveSibling(new File(file).getName());
+        if (Files.exists(Path.of(file)) && Files.notExists(dataDir) && !isSameFile(Path.of(file), beside)) {
+            throw new InvalidConfigurationException(
+                    List.of(
+                            new Problem(
+                                    DATA_DIR,
+                                    null,
+                                    "is required, because the configuration file is not in the working directory, and "
+                                            + dataDir
+                                            + " does not exist. Add --mqtt-dq.data-dir=DIRECTORY; if the service has run before, name the directory that it used")));
+        }
+    }
+
+    private static boolean isSameFile(Path one, Path other) {
+        try {
+            return Files.exists(other) && Files.isSameFile(one, other);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Names the position only: the argument may be a password that was meant as the value of an option. */
@@ -59,18 +96,6 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                 .forEach(index -> log.warn(
                         "Ignoring argument {}, which is neither a command nor of the form --NAME=VALUE; see --help",
                         index + 1));
-    }
-
-    /** Covers Spring's own properties, such as the operator's password, which the binder never sees. */
-    private static void warnOfCorruptedText(String[] arguments) {
-        IntStream.range(0, arguments.length)
-                .filter(index -> ProcessText.isCorrupted(arguments[index]))
-                .forEach(index -> log.warn("Argument {} {}", index + 1, ProcessText.problem()));
-        System.getenv().forEach((name, value) -> {
-            if (name.matches("(MQTT_?DQ|SPRING|SERVER|MANAGEMENT)_.*") && ProcessText.isCorrupted(value)) {
-                log.warn("The variable {} {}", name, ProcessText.problem());
-            }
-        });
     }
 
     /** Other Spring applications, such as the one behind {@code check}, must not create files. */

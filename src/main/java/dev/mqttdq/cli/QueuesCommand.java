@@ -176,15 +176,7 @@ final class QueuesCommand {
         ObjectNode queue = Json.object().put("name", name).put("topic_filter", filter);
         apply(Objects.requireNonNullElse(settings, List.of()), queue);
         JsonNode created = options.address.client(terminal).post(ServiceClient.API + "/queues", Json.line(queue));
-        boolean lastValue = created.path("is_lastvalue").asBoolean();
-        if (lastValue && !queue.has("is_lastvalue") && !queue.has("key_expression")) {
-            terminal.err()
-                    .println("warning: without 'defaults = v2', this is a last-value queue, which keeps only the"
-                            + " latest message per key ("
-                            + created.path("key_expression").asString("")
-                            + "). To keep every message, create a queue with is_lastvalue=false.");
-        }
-        String type = lastValue ? "last-value" : "regular";
+        String type = created.path("is_lastvalue").asBoolean() ? "last-value" : "regular";
         report(
                 options,
                 created,

@@ -60,36 +60,13 @@ class ClusterConfiguration {
     }
 
     @Bean
-    PeerAccess peerAccess(
-            ServerProperties server, SslBundles bundles, MqttDqProperties properties, Environment environment) {
+    PeerAccess peerAccess(ServerProperties server, SslBundles bundles, MqttDqProperties properties) {
         Ssl ssl = server.getSsl();
-        PeerAccess access = new PeerAccess(
+        return new PeerAccess(
                 () -> properties.getCluster().secret(),
                 // Peers' certificates are verified with the trust store of this instance's own server.
                 Ssl.isEnabled(ssl) ? WebServerSslBundle.get(ssl, bundles).createSslContext() : null,
                 Objects.requireNonNullElse(server.getServlet().getContextPath(), ""));
-
-        String configured = environment.getProperty("spring.security.user.password", "");
-        String password = configured.replaceFirst("^\\{noop}", "");
-        boolean plainText = !password.isEmpty() && !configured.matches("\\{(?!noop}).+}.*");
-        warnIfNoSecret(properties.getCluster(), plainText);
-        properties.addListener((before, after, diff) -> {
-            if (!before.cluster().equals(after.cluster())) {
-                warnIfNoSecret(after.cluster(), plainText);
-            }
-        });
-        return plainText
-                ? access.withFallback(environment.getProperty("spring.security.user.name", "user"), password)
-                : access;
-    }
-
-    private static void warnIfNoSecret(ClusterSettings cluster, boolean hasFallback) {
-        if (cluster.enabled() && cluster.secret().isEmpty()) {
-            log.warn(
-                    "A cluster without mqtt-dq.cluster.secret is deprecated: peers {}, and each instance keeps its own share"
-                            + " of every message queue. Set the same secret on all instances",
-                    hasFallback ? "authenticate with the API credentials" : "cannot query each other");
-        }
     }
 
     @Bean

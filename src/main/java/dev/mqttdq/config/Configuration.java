@@ -10,7 +10,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.TrafficSettings;
-import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.SitePlaceholders;
 import jakarta.validation.constraints.Pattern;
@@ -31,8 +31,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *
  * @param dataDir absolute
  * @param nodeName the name of this instance in a cluster
- * @param defaults The set of default values. {@code v2} is recommended; {@code v1} is compatible with the EMQX plugin.
- *     Explicit settings override both.
+ * @param defaults Has no effect. Only {@code v2} is accepted.
  * @param local the local broker, with its default server filled in
  * @param remotes by name, sorted
  * @param bridges by name, sorted
@@ -40,13 +39,13 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param notifying the status messages of this instance
  * @param variables the references of values that came from variables, such as <code>${EMQXDQ_NAME}</code>, by key
  * @param templates the values that contain <code>${node}</code> or <code>${site_id}</code>, as written, by key
- * @param implied the keys that are not set and whose value depends on {@code defaults}
+ * @param implied the keys that are not set and whose default depends on other settings
  * @param notices warnings and errors about this configuration, in order
  */
 public record Configuration(
         Path dataDir,
         String nodeName,
-        @DefaultValue("v1") Defaults defaults,
+        @Quiet @DefaultValue(DEFAULTS) String defaults,
         @DefaultValue("localhost:1883") BrokerSettings local,
         ClusterSettings cluster,
         EngineSettings engine,
@@ -64,6 +63,9 @@ public record Configuration(
 
     public static final String LOCAL_SERVER = "local.server";
 
+    /** The only value of the setting {@code defaults}. */
+    public static final String DEFAULTS = "v2";
+
     private static final String NAME = "[A-Za-z0-9_-]+";
     private static final String NAME_RULE = "names must consist of letters, digits, '_' and '-'";
 
@@ -78,9 +80,9 @@ public record Configuration(
                 .equals(Records.copy(Configuration.class, other, ignored));
     }
 
-    /** The risky defaults in use, one line each. Unlike {@link #notices}, they are not warnings. */
+    /** The hidden costs of settings, one line each. Unlike {@link #notices}, they are not warnings. */
     public List<String> notes() {
-        return RiskyDefaults.of(this);
+        return ConfigurationNotes.of(this);
     }
 
     /** Whether the node name distinguishes this site from others. */

@@ -122,8 +122,7 @@ public final class PasswordFile {
         }
         lineNumber++;
         // Concatenated files have a byte order mark on later lines too.
-        String line = new String(bytes, 0, length, StandardCharsets.UTF_8)
-                .replace("\uFEFF", "")
+        String line = RegularFile.withoutByteOrderMark(new String(bytes, 0, length, StandardCharsets.UTF_8))
                 .strip();
         if (line.isEmpty() || line.startsWith("#")) {
             return;

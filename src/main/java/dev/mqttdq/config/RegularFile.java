@@ -44,14 +44,27 @@ public final class RegularFile {
     /** The content as strict UTF-8, without a byte order mark. */
     public static String text(Path file) throws IOException {
         try {
-            String text = StandardCharsets.UTF_8
+            return withoutByteOrderMark(StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(read(file)))
-                    .toString();
-            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+                    .toString());
         } catch (CharacterCodingException e) {
             // Not chained: the status shows the deepest cause, and this one would name neither file nor encoding.
-            throw new IOException(file + " is not valid UTF-8");
+            throw new NotUtf8Exception(file);
+        }
+    }
+
+    /** For text that is decoded elsewhere. Editors on Windows begin a file with this mark. */
+    public static String withoutByteOrderMark(String text) {
+        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+    }
+
+    /** The file has another encoding. */
+    public static final class NotUtf8Exception extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private NotUtf8Exception(Path file) {
+            super(file + " is not valid UTF-8");
         }
     }
 }

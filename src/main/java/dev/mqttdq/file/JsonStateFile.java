@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -28,11 +28,18 @@ public final class JsonStateFile<T> {
     private final Path path;
     private final int version;
     private final Class<T> type;
+    private final Consumer<ObjectNode> upgrade;
     private @Nullable T stored;
     private boolean newer;
     private boolean failing;
 
     public JsonStateFile(Path path, int version, Class<T> type) {
+        this(path, version, type, content -> {});
+    }
+
+    /** @param upgrade turns the content of an older version into that of this one */
+    public JsonStateFile(Path path, int version, Class<T> type, Consumer<ObjectNode> upgrade) {
+        this.upgrade = upgrade;
         this.path = path;
         this.version = version;
         this.type = type;
@@ -44,11 +51,12 @@ public final class JsonStateFile<T> {
             return Optional.empty();
         }
         try {
-            JsonNode content = JSON.readTree(Files.readAllBytes(path));
+            ObjectNode content = JSON.readTree(Files.readAllBytes(path)).asObject();
             newer = content.path("version").asInt(0) > version;
             if (newer) {
                 log.warn("Ignoring {}: a newer release wrote it. Upgrade again or delete the file", path);
             } else {
+                upgrade.accept(content);
                 stored = JSON.treeToValue(content, type);
             }
         } catch (IOException | JacksonException e) {

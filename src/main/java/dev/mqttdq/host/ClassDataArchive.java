@@ -28,7 +28,6 @@ final class ClassDataArchive {
     private static final String STARTED = "Web UI and REST API at";
 
     private static final String CONFIG = """
-            defaults = v2
             local.server = "%1$s"
             remotes.training.server = "%1$s"
             bridges.training { remote = training, filter_topic = "a/#", remote_topic = "b/${topic}" }
@@ -109,7 +108,6 @@ final class ClassDataArchive {
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.environment().clear();
         builder.environment().put("MALLOC_ARENA_MAX", "1");
-        // A generated password would appear in the log.
         builder.environment()
                 .put("SPRING_SECURITY_USER_PASSWORD", UUID.randomUUID().toString());
         return builder;

@@ -59,9 +59,7 @@ final class ContainerStorageWarnings implements RuntimeWarnings {
             return Optional.of(ofImage + " may hold messages, which are not delivered while the data directory is "
                     + dataDir + MANUAL);
         }
-        return Optional.ofNullable(environment.getProperty(ImageDataDirectory.REQUESTED))
-                .map(requested ->
-                        "the data directory stays " + ofImage + " until you move its content to " + requested + MANUAL);
+        return Optional.empty();
     }
 
     private static List<String> ephemeralDirectories(Configuration configuration) throws IOException {

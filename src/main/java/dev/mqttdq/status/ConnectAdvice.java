@@ -8,12 +8,14 @@ public final class ConnectAdvice {
     /** @param section of the broker that has refused the credentials, such as {@code remotes.cloud} */
     public static String credentials(String section) {
         return "Wrong user name or password: correct the credentials in " + section
-                + ". If they are right, allow this client at the broker";
+                + ". If they are right, allow this client ID at the broker, or set " + section
+                + ".clientid_prefix to a prefix that it allows";
     }
 
     /** @param section of the broker whose certificate no trusted CA has signed */
     public static String certificate(String section) {
         return "The broker's certificate is not trusted: set " + section
-                + ".ssl.cacertfile to the certificate of the CA that issued it, and have the broker send any intermediate certificates";
+                + ".ssl.cacertfile to the certificate of the CA that issued it, and have the broker send any intermediate certificates. To accept any server instead, set "
+                + section + ".ssl.verify = verify_none";
     }
 }

@@ -31,7 +31,6 @@ class BridgePageIT {
         broker.start();
         service = ServiceProcess.builder("bridge-page", directory.resolve("data"))
                 .config("""
-                defaults = v2
                 local { server = "%s", username = site, password = saved-secret }
                 remotes.cloud { server = "%1$s", username = site, password = saved-secret, clientid_prefix = "site-" }
                 remotes.away.server = "127.0.0.1:%d"

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardIT {
 
     private static final String CONFIGURATION = """
-            defaults = v2
             local.server = "%s"
             remotes.cloud.server = "%1$s"
             bridges.up { remote = cloud, filter_topic = "up/#", remote_topic = "cloud/${topic}" }

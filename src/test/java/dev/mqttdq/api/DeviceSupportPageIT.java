@@ -25,7 +25,6 @@ class DeviceSupportPageIT {
         Browser.assumeThere();
         int port = Ports.free();
         String configuration = """
-                defaults = v2
                 queues.declare {
                   commands { source = listener, topic_filter = "devices/+/cmd/#", consumers = devices, outcome_queue = history, ack_timeout = 1h }
                   history { source = listener, topic_filter = "history/#", group_levels = 2, limits.max_group_message_count = 20 }

@@ -16,7 +16,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.TrafficSettings;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import java.nio.file.Path;
@@ -93,7 +92,7 @@ final class FakeConfiguration implements ConfigurationStates {
         Configuration configuration = new Configuration(
                 Path.of("/data"),
                 "node-a",
-                Defaults.V1,
+                Configuration.DEFAULTS,
                 TestSettings.of(
                         BrokerSettings.class, Map.of("name", "local", "broker", new ServerAddress("localhost", 1883))),
                 new ClusterSettings(false, List.of(), Secret.NONE, Duration.ofSeconds(5), "mqtt-dq"),

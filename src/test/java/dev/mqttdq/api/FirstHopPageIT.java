@@ -20,7 +20,6 @@ class FirstHopPageIT {
         try (Mosquitto broker = Mosquitto.started();
                 ServiceProcess service = ServiceProcess.builder("first-hop-page", directory.resolve("data"))
                         .config("""
-                        defaults = v2
                         local.server = "%s"
                         remotes.cloud.server = "%1$s"
                         bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "cloud/${topic}" }

@@ -51,7 +51,6 @@ class NewcomerIT {
             remote.start();
             Path file =
                     Files.writeString(directory.resolve("site.conf"), """
-                    defaults = v2
                     local.server = "%s"
                     remotes.cloud { server = "%s", username = site-7, password = mistyped }
                     bridges.up { remote = cloud, filter_topic = "devices/*", remote_topic = "${topic}" }

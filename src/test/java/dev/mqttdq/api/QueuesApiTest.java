@@ -225,7 +225,7 @@ class QueuesApiTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "{\"is_lastvalue\": false}     | LastValue flag is not allowed to be updated",
+                "{\"is_lastvalue\": true}      | LastValue flag is not allowed to be updated",
                 "{\"topic_filter\": \"other\"} | Topic filter is not allowed to be updated",
                 "{\"name\": \"b\"}             | name: must be 'a' as in the path",
                 "{\"max_delivery\": 1}         | max_delivery: unknown key, the nearest known one is 'max_deliveries'",

@@ -59,7 +59,6 @@ class BatchedLinkIT {
         cloud.start();
         service = ServiceProcess.builder("batched-link", directory.resolve("data"))
                 .config("""
-                        defaults = v2
                         local.server = "%s"
                         remotes.cloud.server = "%s"
                         bridges.up {

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DestinationEditIT {
 
     private static final String SETTINGS = """
-            defaults = v2
             local.server = "%s"
             remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }

@@ -138,7 +138,6 @@ class HubIT {
         sites.put(flood.name, flood);
         ServiceProcess.Builder receiving = ServiceProcess.builder("hub", directory.resolve("data"))
                 .config("""
-                        defaults = v2
                         local.server = "%s"
                         remotes.cloud.server = "%s"
                         bridges.sites { %s, buffer_pool_size = 2, queue { max_total_bytes = 2MB, compress = false } }

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RefusingRemoteIT {
 
     private static final String CONFIG = """
-            defaults = v2
             local.server = "%s"
             remotes.cloud.server = "%s"
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}", %s }

@@ -40,7 +40,6 @@ class RenewalsUnderTrafficIT {
                 TcpProxy downlink = TcpProxy.to(cloud);
                 ServiceProcess service = ServiceProcess.builder("renewals", directory.resolve("data"))
                         .config("""
-                                defaults = v2
                                 local.server = "%1$s"
                                 remotes.to { server = "%2$s", username = site, password_file = "%4$s" }
                                 remotes.from { server = "%3$s", username = site, password_file = "%4$s", watch_drops = false }

@@ -29,7 +29,6 @@ class StrayTopicIT {
                 Mosquitto remote = Mosquitto.started();
                 Publisher device = Publisher.to(local)) {
             String settings = """
-                    defaults = v2
                     local.server = "%s"
                     remotes.cloud.server = "%s"
                     bridges.up {

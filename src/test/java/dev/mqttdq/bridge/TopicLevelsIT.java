@@ -30,7 +30,6 @@ class TopicLevelsIT {
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher device = Publisher.to(local)) {
             String settings = """
-                    defaults = v2
                     local.server = "%s"
                     remotes.cloud.server = "%s"
                     bridges.up { remote = cloud, filter_topic = "plant/#", remote_topic = "${topic}" }

@@ -25,7 +25,6 @@ class UntrustedCertificateIT {
             broker.start();
             try (ServiceProcess service = ServiceProcess.builder("untrusted", directory.resolve("data"))
                     .config("""
-                    defaults = v2
                     local.server = "%s"
                     remotes.cloud { server = "localhost:%d", ssl.enable = true }
                     bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }

@@ -40,7 +40,6 @@ class ReverseProxiesIT {
             remote.start();
             try (ServiceProcess service = ServiceProcess.builder("haproxy", directory.resolve("data"))
                     .config("""
-                            defaults = v2
                             local.server = "%s"
                             remotes.cloud.server = "127.0.0.1:%d"
                             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
@@ -76,7 +75,6 @@ class ReverseProxiesIT {
             broker.start();
             try (ServiceProcess service = ServiceProcess.builder("nginx", directory.resolve("data"))
                     .config("""
-                            defaults = v2
                             local.server = "%s"
                             remotes.equal { server = "127.0.0.1:%2$d", transport = ws, keepalive_s = 5, max_reconnect_delay_s = 1 }
                             remotes.longer { server = "127.0.0.1:%2$d", transport = ws, keepalive_s = 60, max_reconnect_delay_s = 1 }

@@ -74,8 +74,8 @@ class CommandLineTest {
                         local { server = l, username = u, password = p }
                         remotes.here { server = "127.0.0.1", username = u, password = p }
                         remotes.a { server = h, username = u, password = p }
-                        remotes.b { server = h, ssl.enable = true }
-                        remotes.c { server = h, ssl { enable = true, verify = verify_peer }, username = u, password = p }
+                        remotes.b { server = h, ssl { enable = true, verify = verify_none } }
+                        remotes.c { server = h, ssl.enable = true, username = u, password = p }
                         """))).isEqualTo(ExitCode.OK);
 
         assertThat(text(err).lines())

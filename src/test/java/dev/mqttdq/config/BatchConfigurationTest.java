@@ -38,7 +38,7 @@ class BatchConfigurationTest {
             bridges.b { RECEIVER, restore_retained = true }          | b.restore_retained: must be false with unbatch
             bridges.b { SENDER }, remotes.cloud.profile = azure-iot-hub | b.batch.topic: is not allowed
             bridges.b { RECEIVER, queue.keep_delivered = 1h, topic_interval_ms = 1 } | b.queue.keep_delivered: must be 0 with topic_interval_ms
-            bridges.b { RECEIVER, arrival_property = true }          | b.arrival_property: needs proto_ver = v5
+            bridges.b { RECEIVER, proto_ver = v4, arrival_property = true }          | b.arrival_property: needs proto_ver = v5
             bridges.a { SENDER }, bridges.b { RECEIVER, strip_prefix = "batches/+/" } | must not create a loop
             """)
     void rejectsInvalidBatchSettings(String text, String problem) {

@@ -17,7 +17,7 @@ class CommitIntervalTest {
             """;
 
     private static Configuration load(String text) {
-        return ConfigurationLoader.ofService(new AbstractEnvironment() {}, name -> null)
+        return new ConfigurationLoader(new AbstractEnvironment() {}, name -> null)
                 .load(ConfigFileFormats.parse("bridges.conf", text));
     }
 

@@ -62,18 +62,21 @@ final class ConfigurationDocuments {
                     "watch_drops",
                     "unsubscribe_delay"));
 
-    /** The cells for {@code defaults = v2}, where they differ from the declared defaults of v1. */
-    static final Map<String, String> V2_DEFAULTS = Map.ofEntries(
+    /** The defaults that depend on other settings or on the site, in words. */
+    static final Map<String, String> DERIVED_DEFAULTS = Map.ofEntries(
             Map.entry("bridges.proto_ver", "the remote's"),
             Map.entry("bridges.proto_fallback", "`true` if both `proto_ver` are unset"),
             Map.entry("bridges.clientid_prefix", "the remote's, then `<name>-`"),
             Map.entry("bridges.keepalive_s", "the remote's"),
-            Map.entry("bridges.max_inflight", "`auto`"),
+            Map.entry("bridges.pool_size", "`4`; `1` for commands"),
+            Map.entry("bridges.buffer_pool_size", "`4`; `1` for commands"),
             Map.entry("bridges.connect_on_demand", "`true`"),
             Map.entry("remotes.clientid_prefix", "`dq-<site ID>-`"),
+            Map.entry("remotes.session_expiry_s", "`1209600`; `86400` in a cluster"),
             Map.entry("remotes.watch_drops", "`false`"),
-            Map.entry("remotes.ssl.verify", "`verify_peer`"),
-            Map.entry("local.ssl.verify", "`verify_peer`"),
+            Map.entry("local.clientid_prefix", "`dq-<site ID>-`"),
+            Map.entry("local.session_expiry_s", "`1209600`; `86400` in a cluster"),
+            Map.entry("local.watch_drops", "`true`"),
             Map.entry("queues.declare.is_lastvalue", "`false`; `true` with `key_expression`"));
 
     /** The only setting outside a section. */
@@ -215,7 +218,7 @@ final class ConfigurationDocuments {
 
     private static String row(String section, String key, Setting setting) {
         String declared = setting.required() ? "**required**" : code(setting.byDefault());
-        String cells = V2_DEFAULTS.getOrDefault(section + "." + key, declared);
+        String cells = DERIVED_DEFAULTS.getOrDefault(section + "." + key, declared);
         if (SECTIONS_OF_BRIDGES.contains(section)) {
             cells += " | " + onReload(section, setting);
         }
@@ -375,7 +378,14 @@ final class ConfigurationDocuments {
         Map<String, Object> properties = new LinkedHashMap<>();
         List<String> required = new ArrayList<>();
         section.fields().forEach((key, setting) -> {
-            put(properties, key, schema(setting));
+            Map<String, Object> field = schema(setting);
+            if (setting.hasDerivedDefault()) {
+                field.keySet().removeAll(Set.of("default", "examples"));
+                field.put(
+                        "x-derived-default",
+                        DERIVED_DEFAULTS.get(section.name() + "." + key).replace("`", ""));
+            }
+            put(properties, key, field);
             Settings.ALIASES.forEach((alias, meant) -> {
                 if (meant.equals(key)) {
                     put(properties, alias, aliasSchema(key, setting));

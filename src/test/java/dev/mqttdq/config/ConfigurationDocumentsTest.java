@@ -34,7 +34,7 @@ class ConfigurationDocumentsTest {
     void everyDocumentedV2DefaultBelongsToASetting() {
         assertThat(ConfigurationDocuments.sections().values().stream()
                         .flatMap(section -> section.fields().keySet().stream().map(key -> section.name() + "." + key)))
-                .containsAll(ConfigurationDocuments.V2_DEFAULTS.keySet());
+                .containsAll(ConfigurationDocuments.DERIVED_DEFAULTS.keySet());
     }
 
     @Test

@@ -40,11 +40,10 @@ class ConfigurationProblemsTest {
                         "bridges.b.keepalive_s: must be an integer from 0 to 65535 (seconds) (numbers and booleans cannot use variables), not '${EMQXDQ_KEEPALIVE}'",
                         "bridges.b.remote: is required",
                         "bridges.b.filter_topic: is required",
-                        "bridges.b.remote_topic: is required",
                         "remotes.r.server: must be host:port, or a URL that starts with one of mqtt://, mqtts://, tcp://, ssl://, tls://, ws://, wss://",
                         "remotes.r.ssl.keyfile: is required with ssl.certfile",
                         "remote: unknown key, the nearest known one is 'remotes'");
-        assertThat(sources.problems()).hasSize(13);
+        assertThat(sources.problems()).hasSize(12);
     }
 
     @ParameterizedTest
@@ -160,7 +159,7 @@ class ConfigurationProblemsTest {
                 "proxy = \"http://proxy\"",
                 "username = u, username_file = u",
                 "username = u, password = p, password_file = p",
-                "password_file = p",
+                "password_file = p, proto_ver = v4",
                 "port = 1883",
             })
     void refusesRemoteField(String field) {
@@ -217,7 +216,7 @@ class ConfigurationProblemsTest {
                           c { server = host, password = "${EMQXDQ_SECRET}" }
                           d { server = "mqtts://hunter2@host" }
                         }
-                        bridges.x { remote = c, filter_topic = a, remote_topic = b }
+                        bridges.x { remote = c, filter_topic = a, proto_ver = v4 }
                         hunter { hunter = hunter2 }
                         """).variable("EMQXDQ_SECRET", "hunter2");
 

@@ -36,11 +36,10 @@ class ConfigurationValuesTest {
                         Map.entry("server", "localhost:1883"),
                         Map.entry("username", ""),
                         Map.entry("password", ""),
-                        Map.entry("ssl", Map.of("enable", false, "verify", "verify_none")),
+                        Map.entry("ssl", Map.of("enable", false, "verify", "verify_peer")),
                         Map.entry("proto_ver", "auto"),
                         Map.entry("keepalive_s", 60L),
-                        Map.entry("clientid_prefix", "mqtt-dq-"),
-                        Map.entry("session_expiry_s", 86_400L),
+                        Map.entry("session_expiry_s", 1_209_600L),
                         Map.entry("receive_maximum", 65_535),
                         Map.entry("subscribe_qos", 2),
                         Map.entry("retain_handling", 2)));
@@ -168,12 +167,14 @@ class ConfigurationValuesTest {
     void readsClusterProperties() {
         ConfigurationSources indexed = ConfigurationSources.hocon("")
                 .property("mqtt-dq.cluster.enabled", true)
+                .property("mqtt-dq.cluster.secret", "s")
                 .property("mqtt-dq.cluster.peers[1]", "b:2")
                 .property("mqtt-dq.cluster.peers[0]", "a:1")
                 .property("mqtt-dq.cluster.timeout_ms", 100)
                 .property("mqtt-dq.cluster.share-group", "g");
         ConfigurationSources commas = ConfigurationSources.hocon("")
                 .property("mqtt-dq.cluster.enabled", "true")
+                .property("mqtt-dq.cluster.secret", "s")
                 .property("mqtt-dq.cluster.peers", "a:1, b:2")
                 .property("mqtt-dq.cluster.timeout-ms", "100")
                 .property("mqtt-dq.cluster.shareGroup", "g");

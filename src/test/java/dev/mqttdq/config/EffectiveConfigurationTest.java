@@ -37,7 +37,7 @@ class EffectiveConfigurationTest {
                                 "ssl",
                                 Map.of("enable", true, "verify", "verify_none"))));
         assertThat(tree.toString())
-                .contains("remote_topic=fwd/${topic}", "remote_qos=${qos}", "max_inflight=32", "seg_bytes=100MB");
+                .contains("remote_topic=fwd/${topic}", "remote_qos=${qos}", "max_inflight=auto", "seg_bytes=100MB");
     }
 
     @Test
@@ -86,7 +86,7 @@ class EffectiveConfigurationTest {
                         username_file = e, password_file = f, proxy = "http://me:pass@proxy:1"
                         auth_method = m, auth_data_file = g
                         proto_ver = v5, keepalive_s = 1, clientid_prefix = c, session_expiry_s = 1, receive_maximum = 1
-                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = false, unsubscribe_delay = 0
+                        max_packet_size = 1MB, subscribe_qos = 1, retain_handling = 1, watch_drops = true, unsubscribe_delay = 0
                         fallback_servers = ["b:1"], max_reconnect_delay_s = 5, max_bytes_per_second = 8KB, topic_aliases = false
                         require_site_tags = false, clientid = device, primary_retry_s = 5, max_connects_per_minute = 14
                         profile_limits { max_qos = 1, retain = false, will = false, max_payload_bytes = 1, max_inflight_qos2 = 1
@@ -98,7 +98,6 @@ class EffectiveConfigurationTest {
         assertThat(keys(EffectiveConfiguration.bridge(configuration, bridge)))
                 .containsExactlyElementsOf(keys(BridgeSettings.class).stream()
                         .filter(key -> !Set.of(
-                                        "connect_on_demand",
                                         "unbatch",
                                         "subscriber_wait_s",
                                         "topic_interval_by",
@@ -106,23 +105,16 @@ class EffectiveConfigurationTest {
                                         "arrival_format",
                                         "arrival_wrap",
                                         "batch.listen_only",
-                                        "proto_fallback",
                                         "queue.when_full")
                                 .contains(key))
                         .toList());
         // These are shown only if set, and cannot be combined with the settings above.
         ConfigurationSources onDemand = ConfigurationSources.valid(
-                "connect_on_demand = true, unbatch = true, batch.listen_only = true, proto_ver = v5, proto_fallback = true,"
-                        + "subscriber_wait_s = 1, topic_interval_ms = 1, topic_interval_by = arrival",
+                "unbatch = true, batch.listen_only = true,"
+                        + "subscriber_wait_s = 1, topic_interval_ms = 1, topic_interval_by = sending",
                 "");
         assertThat(keys(EffectiveConfiguration.bridge(onDemand.configuration(), onDemand.bridge())))
-                .contains(
-                        "connect_on_demand",
-                        "unbatch",
-                        "batch.listen_only",
-                        "proto_fallback",
-                        "subscriber_wait_s",
-                        "topic_interval_by");
+                .contains("unbatch", "batch.listen_only", "subscriber_wait_s", "topic_interval_by");
         assertThat(keys(EffectiveConfiguration.broker(configuration, bridge.remote())))
                 .containsExactlyElementsOf(keys(BrokerSettings.class).stream()
                         .filter(key -> !key.equals("ssl.bundle"))

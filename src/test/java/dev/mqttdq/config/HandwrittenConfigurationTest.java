@@ -84,7 +84,7 @@ class HandwrittenConfigurationTest {
             remotes.r.password = ${?EMQXDQ_PW}        | write "${EMQXDQ_PW}"
             bridges.b.queue.max_age = 3600            | read as 3600 milliseconds
             bridges.b.queue.max_total_bytes = 500     | read as 500 bytes
-            remotes.r.ssl.verify = verify_peer        | remotes.r.ssl.enable is false
+            remotes.r.ssl.sni = example               | remotes.r.ssl.enable is false
             bridges.b.filter_topic = "spBv1.0/#"      | buffer_pool_size = 1
             remotes.r.username = 's3cret'             | username on line 3 starts with a single or typographic quote
             bridges.b.filter_topic = [a, “s3cret”]    | use double quotes
@@ -102,9 +102,8 @@ class HandwrittenConfigurationTest {
             bridges.b.remote_topic = "site/{topic}"   | write ${topic} for the source topic
             bridges.b.remote_topic = "site/{2}"       | such as ${topic.2}
             bridges.c { remote = r, filter_topic = "a/#", remote_topic = "site/" } | add ${topic}
-            remotes.r.proto_ver = v5                  | no effect on publishing; set bridges.b.proto_ver
-            remotes.r.keepalive_s = 1200              | set bridges.b.keepalive_s
-            remotes.r.clientid_prefix = site7         | set bridges.b.clientid_prefix
+            remotes.r.proto_ver = v4                  | remotes.r.proto_ver is v4, so a message that the broker denies can be lost
+            bridges.b.proto_ver = v3                  | bridges.b.proto_ver is v3, so a message that the broker denies can be lost
             remotes.r.server = "h:8883"               | ssl.enable is false; set ssl
             """)
     void warnsOfLikelyMistakes(String setting, String warning) throws IOException {
@@ -309,7 +308,7 @@ class HandwrittenConfigurationTest {
             local.auth_data_file = t                                 | local.auth_method: is required
             local { auth_method = M, proto_ver = v4 }                | local.auth_method: needs MQTT 5
             remotes.r { auth_method = M, profile = azure-iot-hub }   | remotes.r.auth_method: needs MQTT 5
-            remotes.r.auth_method = M                                | bridges.b.proto_ver: must be v5
+            remotes.r.auth_method = M, bridges.b.proto_ver = v4      | bridges.b.proto_ver: must be v5
             remotes.r.auth_method = M, bridges.b { proto_ver = v5, proto_fallback = true } | proto_fallback: must be false
             """)
     void refusesATokenThatCannotBeSent(String text, String problem) {

@@ -63,13 +63,13 @@ class MessageQueuesConfigurationTest {
                         100,
                         Duration.ofHours(1),
                         Duration.ofSeconds(10),
-                        new AutoCreate(null, queue("", "#", true))));
+                        new AutoCreate(queue("", "#", false), null)));
         assertThat(queues("").listener())
                 .isEqualTo(new Listener(
                         Switch.AUTO, null, 1_884, 0, false, null, Duration.ofHours(1), Map.of(), List.of()));
         assertThat(queues("").declared()).isEmpty();
         assertThat(queues("queues.declare.a.topic_filter = t").declared())
-                .containsExactly(Map.entry("a", queue("a", "t", true)));
+                .containsExactly(Map.entry("a", queue("a", "t", false)));
     }
 
     @Test
@@ -256,7 +256,7 @@ class MessageQueuesConfigurationTest {
                 "gc_interval = 1ms                           | queues.gc_interval: must be a duration",
                 "max_queue_count = 0                         | queues.max_queue_count: must be an integer from 1",
                 "lisener.port = 1                            | queues.lisener.port: unknown key",
-                "auto_create.regular = { }                   | queues.auto_create: must not create both kinds of queues",
+                "auto_create { regular {}, lastvalue {} }                   | queues.auto_create: must not create both kinds of queues",
                 "auto_create { regular = 3, lastvalue = false } | queues.auto_create.regular: must be true or false",
                 "auto_create.lastvalue.topic_filter = a      | queues.auto_create.lastvalue.topic_filter: unknown key",
                 "auto_create.last = false                    | queues.auto_create.last: unknown key",
@@ -382,7 +382,7 @@ class MessageQueuesConfigurationTest {
 
     @Test
     void defaultKeyIsThePublisherIfAvailableOtherwiseTheTopic() {
-        String queue = "queues { declare.a.topic_filter = t, auto_create.lastvalue {} }\n";
+        String queue = "queues { declare.a { topic_filter = t, is_lastvalue = true }, auto_create.lastvalue {} }\n";
 
         assertThat(keys(queues(queue))).containsOnly("message.topic");
         assertThat(keys(queues(queue + "queues.from_property = from"))).containsOnly("message.from");
@@ -390,7 +390,7 @@ class MessageQueuesConfigurationTest {
 
     /** Of a declared queue, one made by REST and one made for a subscription. */
     private static List<String> keys(MessageQueuesSettings queues) {
-        Map<String, String> body = Map.of("name", "b", "topic_filter", "t");
+        Map<String, String> body = Map.of("name", "b", "topic_filter", "t", "is_lastvalue", "true");
         return Stream.of(
                         queues.declared().get("a"),
                         MessageQueueReader.created(body, queues),

@@ -13,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MisreadValuesTest {
 
     private static final String FILE = """
-            defaults = v2
             remotes.r.server = h
             bridges.b { remote = r, filter_topic = "a/#", remote_topic = "${topic}" }
             """;

@@ -22,7 +22,6 @@ class ProfileWarningsTest {
     private static List<String> warnings(Profile profile, String setting) {
         String name = profile.name().toLowerCase(Locale.ROOT).replace('_', '-');
         return ConfigurationSources.hocon("""
-                        defaults = v2
                         remotes.r { server = "127.0.0.1:1", profile = %s, ssl.enable = true }
                         bridges.up { remote = r, filter_topic = "a/#", remote_topic = "devices/d/messages/events/" }
                         %s

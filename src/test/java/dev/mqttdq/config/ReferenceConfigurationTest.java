@@ -21,11 +21,15 @@ class ReferenceConfigurationTest {
         Configuration configuration =
                 ConfigurationSources.resource("reference.hocon").configuration();
 
+        String sitePrefix = configuration.remotes().get("cloud").clientidPrefix();
+        assertThat(sitePrefix).matches("dq-[0-9a-f]{8}-");
         BrokerSettings cloud = TestSettings.of(
                 BrokerSettings.class,
                 Map.of(
                         "name",
                         "cloud",
+                        "clientidPrefix",
+                        sitePrefix,
                         "broker",
                         new ServerAddress("cloud-broker.example.com", 8883),
                         "username",
@@ -46,14 +50,14 @@ class ReferenceConfigurationTest {
                 .containsAllEntriesOf(Map.ofEntries(
                         Map.entry("enable", true),
                         Map.entry("proto_ver", "v4"),
-                        Map.entry("clientid_prefix", "emqx-dq-to-cloud-"),
+                        Map.entry("clientid_prefix", sitePrefix + "to-cloud-"),
                         Map.entry("keepalive_s", 60L),
                         Map.entry("pool_size", 4),
                         Map.entry("buffer_pool_size", 4),
                         Map.entry("filter_topic", "devices/#"),
                         Map.entry("remote_topic", "fwd/${topic}"),
                         Map.entry("enqueue_timeout_ms", 5_000L),
-                        Map.entry("max_inflight", 32),
+                        Map.entry("max_inflight", "auto"),
                         Map.entry("remote_qos", "${qos}"),
                         Map.entry("remote_retain", "${retain}"),
                         Map.entry("max_publish_retries", -1),
@@ -120,9 +124,9 @@ class ReferenceConfigurationTest {
     @Test
     void formatAndOrderAndWrittenDefaultsMakeNoDifference() {
         ConfigurationSources terse = ConfigurationSources.hocon("""
-                remotes.cloud { ssl.enable = true, password = secret, username = bridge_user
+                remotes.cloud { ssl { enable = true, verify = verify_none }, password = secret, username = bridge_user
                   server = cloud-broker.example.com }
-                bridges.to-cloud { remote_topic = "fwd/${topic}", filter_topic = "devices/#", remote = cloud }
+                bridges.to-cloud { remote_topic = "fwd/${topic}", filter_topic = "devices/#", remote = cloud, proto_ver = v4 }
                 """);
 
         assertThat(terse.configuration())

@@ -66,7 +66,7 @@ class RoutesTest {
                 .doesNotContainKeys("source", "exclude_topic", "strip_prefix")
                 .containsEntry("filter_topic", "a/#");
         assertThat(EffectiveConfiguration.broker(before, bridge(before, "b").remote()))
-                .doesNotContainKeys("proto_ver", "clientid_prefix", "session_expiry_s", "subscribe_qos");
+                .doesNotContainKeys("proto_ver", "session_expiry_s", "subscribe_qos");
         assertThat(EffectiveConfiguration.bridge(now, bridge(now, "down")))
                 .containsEntry("source", "cloud")
                 .containsEntry("remote", "local")
@@ -113,15 +113,11 @@ class RoutesTest {
     }
 
     @Test
-    void aRemoteNamedLocalIsTheDestinationAndNeverTheSource() {
-        Configuration configuration = ConfigurationSources.hocon("""
-                remotes.local.server = h
-                bridges.up { remote = local, filter_topic = "a/#", remote_topic = "${topic}" }
-                """).configuration();
-
-        assertThat(bridge(configuration, "up").remote().key()).isEqualTo("remotes.local");
-        assertThat(bridge(configuration, "up").source()).isEqualTo(configuration.local());
-        assertThat(configuration.notices()).anyMatch(notice -> notice.toString().contains("deprecated"));
+    void aRemoteNamedLocalIsRefused() {
+        assertThat(ConfigurationSources.hocon("remotes.local.server = h").problems())
+                .singleElement()
+                .asString()
+                .startsWith("remotes.local: must have another name");
     }
 
     @Test
@@ -129,7 +125,10 @@ class RoutesTest {
         ConfigurationSources overlapping = ConfigurationSources.valid("filter_topic = [\"a/+/c\", \"a/b/+\"]", "");
         assertThat(overlapping.problems()).isEmpty();
 
-        assertThat(overlapping.property("mqtt-dq.cluster.enabled", true).problems())
+        assertThat(overlapping
+                        .property("mqtt-dq.cluster.enabled", true)
+                        .property("mqtt-dq.cluster.secret", "s")
+                        .problems())
                 .hasSize(1)
                 .allSatisfy(problem -> assertThat(problem.toString()).contains("a/+/c and a/b/+"));
     }

@@ -6,7 +6,6 @@ import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
-import dev.mqttdq.message.TopicFilters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SiteValuesTest {
 
     private static final String FILE = """
-            defaults = v2
             local { username = "${node}", clientid_prefix = "${node}-" }
             remotes.r { server = h, username = "u-${node}", clientid_prefix = "${node}-${site_id}-" }
             remotes.device { server = h, clientid = "${node}" }
@@ -95,20 +93,21 @@ class SiteValuesTest {
     @ParameterizedTest
     @ValueSource(strings = {"+", "a/#", "${topic}"})
     void aNodeNameCannotAddWildcards(String node) {
-        Configuration loaded = ConfigurationSources.valid("filter_topic = \"a/${node}\"", "")
+        Configuration loaded = ConfigurationSources.valid("", "")
                 .property("mqtt-dq.node-name", node)
                 .property("mqtt-dq.notify.at", "r")
                 .load();
 
-        assertThat(loaded.bridges().get("b").filterTopic()).isEqualTo(TopicFilters.of("a/${node}"));
         assertThat(loaded.notifying().topicOf(node)).isEqualTo("mqtt-dq/${node}");
         assertThat(warnings(loaded))
                 .filteredOn(text -> text.endsWith("change mqtt-dq.node-name"))
-                .hasSize(2);
-        assertThat(ConfigurationSources.valid("remote_topic = \"${node}\", batch.topic = \"${node}\"", "")
+                .hasSize(1);
+        assertThat(ConfigurationSources.valid(
+                                "filter_topic = \"a/${node}\", remote_topic = \"${node}\", batch { topic = \"${node}\", receipts = true }",
+                                "")
                         .property("mqtt-dq.node-name", node)
                         .problems())
-                .hasSize(2)
+                .hasSize(3)
                 .allMatch(problem -> problem.allowed().endsWith("change mqtt-dq.node-name"));
     }
 
@@ -121,18 +120,16 @@ class SiteValuesTest {
                 .property("mqtt-dq.cluster.secret", "s")
                 .property("mqtt-dq.engine.kafka.bootstrap-servers", "k:9092")
                 .property("mqtt-dq.node-name", "one")
-                .property("mqtt-dq.notify.topic", "s/${node}")
-                .property("mqtt-dq.local.clientid-prefix", "${node}-");
+                .property("mqtt-dq.notify.topic", "s/${node}");
 
         Configuration loaded = sources.load();
 
-        assertThat(loaded.local().clientidPrefix()).isEqualTo("${node}-");
         assertThat(loaded.notifying().topic()).isEqualTo("s/one");
-        assertThat(warnings(loaded)).anyMatch(text -> text.startsWith("local.clientid_prefix is used literally"));
+
         assertThat(sources.property("mqtt-dq.bridges.b.remote-topic", "${site_id}")
+                        .property("mqtt-dq.local.clientid-prefix", "${node}-")
                         .problems())
-                .singleElement()
-                .asString()
-                .contains("differ between the instances");
+                .hasSize(2)
+                .allMatch(problem -> problem.allowed().contains("differ between the instances"));
     }
 }

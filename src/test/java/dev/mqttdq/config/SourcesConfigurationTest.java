@@ -14,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SourcesConfigurationTest {
 
     private static final String DIRECT = """
-            defaults = v2
             remotes.cloud.server = "broker.example.com:1883"
             bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
             queues.listener { allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["devices/#"] }] }

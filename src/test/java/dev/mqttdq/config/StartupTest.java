@@ -8,6 +8,7 @@ import dev.mqttdq.config.reload.ConfigurationBeans;
 import dev.mqttdq.config.reload.ConfigurationService;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -69,9 +70,10 @@ class StartupTest {
         }
     }
 
-    private static ConfigurableApplicationContext run(String... arguments) {
+    private ConfigurableApplicationContext run(String... arguments) {
         return new SpringApplicationBuilder(ConfigurationBeans.class)
                 .web(WebApplicationType.NONE)
+                .properties(Map.of("mqtt-dq.data-dir", directory.resolve("data").toString()))
                 .run(arguments);
     }
 }

@@ -13,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TopicAdviceTest {
 
     private static final String FILE = """
-            defaults = v2
             remotes.r.server = h
             bridges.b { remote = r, filter_topic = "plant/+/+/+", remote_topic = "${topic}" }
             """;
@@ -21,7 +20,7 @@ class TopicAdviceTest {
     /** Without the warning that the settings override those of {@link #FILE}. */
     private static List<String> findings(String settings) {
         return findings(ConfigurationSources.hocon(FILE + settings)).stream()
-                .filter(finding -> !finding.contains(" is set on line 3 and again"))
+                .filter(finding -> !finding.contains(" is set on line 2 and again"))
                 .toList();
     }
 
@@ -146,7 +145,7 @@ class TopicAdviceTest {
             bridges.b.arrival_field = "a\\tb" | printable characters
             bridges.b { arrival_field = t, site = s } | move the readings to a one-way bridge without site
             bridges.b { arrival_field = t, unbatch = true } | set it at the senders instead
-            bridges.b.topic_interval_by = arrival | no effect without topic_interval_ms
+            bridges.b.topic_interval_by = sending | no effect without topic_interval_ms
             bridges.b { subscriber_wait_s = 60, proto_ver = v4 } | subscriber_wait_s: must be 0 without proto_ver = v5
             bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 0 } | must be 0 with remote_qos = 0
             bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 2 } | must be 0 with remote_qos = 2

@@ -26,7 +26,6 @@ class OwnReportTest {
 
     private static final Instant EXPIRY = Instant.parse("2027-03-01T00:00:00Z");
     private static final String FILE = """
-            defaults = v2
             remotes.cloud { server = "127.0.0.1:2", username = site, password = one }
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             queues.declare.orders.topic_filter = "orders/#"

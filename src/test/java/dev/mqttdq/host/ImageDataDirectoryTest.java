@@ -1,6 +1,7 @@
 package dev.mqttdq.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,31 +15,43 @@ import org.springframework.core.env.StandardEnvironment;
 
 class ImageDataDirectoryTest {
 
-    @ParameterizedTest
-    @CsvSource({
-        "image/lost+found, variable, requested",
-        "image/mqttdq.mark, variable, image",
-        "image/emqx_bridge_mqtt_dq, variable, image",
-        "image/mqttdq.mark requested/lost+found, variable, image",
-        "image/mqttdq.mark requested/mqttdq.mark, variable, requested",
-        "image/mqttdq.mark, argument, requested"
-    })
-    void choosesTheDirectoryThatHoldsTheData(String entries, String source, String expected, @TempDir Path root)
-            throws IOException {
+    @TempDir
+    private Path root;
+
+    private StandardEnvironment environment(String entries, String requested) throws IOException {
         for (String entry : entries.split(" ")) {
             Files.createDirectories(root.resolve(entry));
         }
         StandardEnvironment environment = new StandardEnvironment();
-        MapPropertySource settings = new MapPropertySource(
-                source, Map.of(ImageDataDirectory.DEFAULT, root + "/image", "mqtt-dq.data-dir", root + "/requested"));
-        if (source.equals("argument")) {
-            environment.getPropertySources().addFirst(settings);
-        } else {
-            environment.getPropertySources().addLast(settings);
-        }
+        environment
+                .getPropertySources()
+                .addLast(new MapPropertySource(
+                        "variables",
+                        Map.of(ImageDataDirectory.DEFAULT, root + "/image", "mqtt-dq.data-dir", requested)));
+        return environment;
+    }
 
-        ImageDataDirectory.keepExistingData(environment);
+    @ParameterizedTest
+    @CsvSource({"image/mqttdq.mark", "image/emqx_bridge_mqtt_dq", "image/mqttdq.mark requested/lost+found"})
+    void refusesToLeaveTheMessagesOfTheImageBehind(String entries) throws IOException {
+        StandardEnvironment environment = environment(entries, root + "/requested");
 
-        assertThat(ImageDataDirectory.configured(environment)).isEqualTo(root + "/" + expected);
+        assertThatThrownBy(() -> ImageDataDirectory.apply(environment))
+                .hasMessageContaining("the messages are in " + root + "/image");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "image/lost+found, requested, requested",
+        "image/mqttdq.mark requested/mqttdq.mark, requested, requested",
+        "image/mqttdq.mark, '', image"
+    })
+    void choosesTheRequestedDirectoryOrThatOfTheImage(String entries, String requested, String expected)
+            throws IOException {
+        StandardEnvironment environment = environment(entries, requested.isEmpty() ? "" : root + "/" + requested);
+
+        ImageDataDirectory.apply(environment);
+
+        assertThat(environment.getProperty("mqtt-dq.data-dir")).isEqualTo(root + "/" + expected);
     }
 }

@@ -30,7 +30,6 @@ final class DirectSite implements AutoCloseable {
 
     void configure(String more) {
         builder.config("""
-                defaults = v2
                 remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
                 bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
                 listener {

@@ -189,7 +189,6 @@ class SecuredDevicesIT {
 
     private void configure(String listener) {
         builder.config("""
-                defaults = v2
                 remotes.cloud.server = "127.0.0.1:%d"
                 bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
                 listener {

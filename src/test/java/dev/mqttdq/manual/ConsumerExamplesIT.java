@@ -103,7 +103,6 @@ class ConsumerExamplesIT {
 
     private ServiceProcess.Builder service(String name, int port, String queueSettings) {
         return ServiceProcess.builder(name, directory.resolve("data")).config("""
-                defaults = v2
                 queues.declare.orders { source = listener, topic_filter = "orders/#", %s }
                 listener {
                   port = %d, allow_anonymous = true, users.worker = "{noop}secret"

@@ -135,7 +135,6 @@ class ProductionGuideIT {
         int port = Ports.free();
         ServiceProcess.Builder central =
                 ServiceProcess.builder("central", directory.resolve("central")).config("""
-                        defaults = v2
                         queues.declare.readings { source = listener, topic_filter = "site-1/#" }
                         listener {
                           address = "127.0.0.1", port = %d
@@ -150,7 +149,6 @@ class ProductionGuideIT {
                 Publisher devices =
                         Publisher.withLogin("device", PASSWORD, local).payloadBytes(PAYLOAD_BYTES);
                 ServiceProcess service = site("""
-                        defaults = v2
                         local { server = "%s", username = mqtt-dq, password = %s }
                         remotes.cloud { server = "127.0.0.1:%d", username = site-1, password = %2$s }
                         bridges.to-cloud { remote = cloud, filter_topic = "devices/#", remote_topic = "site-1/${topic}" }

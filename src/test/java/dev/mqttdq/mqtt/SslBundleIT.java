@@ -335,7 +335,7 @@ class SslBundleIT {
         try (ServiceProcess service = ServiceProcess.builder("underscore", directory.resolve("data"))
                 .jvmOption("-Djdk.net.hosts.file=" + hosts)
                 .property("mqtt-dq.local.server", broker.address())
-                .config("defaults = v2\n" + bridge.formatted("up", "cloud_broker", trusted)
+                .config(bridge.formatted("up", "cloud_broker", trusted)
                         + bridge.formatted("other", "other_broker", trusted)
                         + bridge.formatted("off", "cloud_broker", disabled))
                 .start()

@@ -89,7 +89,6 @@ class TokenLoginIT {
     private ServiceProcess start(EmbeddedBroker broker, Path token) {
         return ServiceProcess.builder("token-login", directory.resolve("data"))
                 .config("""
-                        defaults = v2
                         local {
                           server = "%s", auth_method = K8S-SAT, auth_data_file = "%s"
                           clientid_prefix = dq-local-, max_reconnect_delay_s = 1

@@ -39,7 +39,6 @@ class WorkQueuesIT {
     @BeforeAll
     void start(@TempDir Path directory) {
         builder = ServiceProcess.builder("work-queues", directory).packaged().config("""
-                defaults = v2
                 listener {
                   enabled = true, port = %d, allow_anonymous = true
                   rules = [

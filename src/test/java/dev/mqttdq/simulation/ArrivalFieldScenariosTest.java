@@ -28,7 +28,6 @@ import tools.jackson.databind.json.JsonMapper;
 class ArrivalFieldScenariosTest {
 
     private static final String PLAIN = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
     private static final String STAMPED = PLAIN + "bridges.up { arrival_field = ts, arrival_format = unix_ms }\n";

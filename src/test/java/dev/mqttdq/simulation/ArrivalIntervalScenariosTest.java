@@ -20,11 +20,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code topic_interval_by = arrival}. Each payload is the second in which it was published. */
 class ArrivalIntervalScenariosTest {
 
-    private static final String BY_SENDING = """
-            defaults = v2
+    private static final String BY_ARRIVAL = """
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", topic_interval_ms = 60000 }
             """;
-    private static final String BY_ARRIVAL = BY_SENDING + "bridges.up.topic_interval_by = arrival\n";
+    private static final String BY_SENDING = BY_ARRIVAL + "bridges.up.topic_interval_by = sending\n";
     private static final List<String> TOPICS = List.of("a/1", "a/2", "a/3");
 
     private ScriptedSite site;

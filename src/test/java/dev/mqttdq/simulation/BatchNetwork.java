@@ -96,7 +96,7 @@ final class BatchNetwork implements AutoCloseable {
         void start(String settings) {
             Configuration configuration = ConfigurationSources.hocon(
                             """
-                            local { server = "127.0.0.1:%d", max_reconnect_delay_s = 1 }
+                            local { server = "127.0.0.1:%d", clientid_prefix = mqtt-dq-, max_reconnect_delay_s = 1 }
                             remotes.cloud.server = "127.0.0.1:%d"
                             """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
                     .property("mqtt-dq.data-dir", create(name).toString())

@@ -28,14 +28,12 @@ import tools.jackson.databind.json.JsonMapper;
 class ClockScenariosTest {
 
     private static final String SETTINGS = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", proto_ver = v5, arrival_property = true }
             bridges.aged { remote = cloud, filter_topic = "a/#", remote_topic = "aged/${topic}", queue.max_age = 7d }
             queues.declare.q { topic_filter = "a/#", is_lastvalue = false }
             """;
 
     private static final String STAMPED = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", arrival_field = ts }
             """;
 

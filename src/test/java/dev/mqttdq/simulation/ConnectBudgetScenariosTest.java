@@ -50,7 +50,7 @@ class ConnectBudgetScenariosTest {
     }
 
     private void start(String settings) throws IOException {
-        site.start("defaults = v2\n" + settings);
+        site.start(settings);
         site.run(ofSeconds(2));
     }
 

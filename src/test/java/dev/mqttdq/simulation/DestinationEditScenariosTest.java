@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DestinationEditScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String ROTATED = "remotes.cloud { username = site, password = rotated }\n";

@@ -124,7 +124,6 @@ class EmqxGuideIT {
         ServiceProcess service = ServiceProcess.builder("emqx-guide", directory)
                 .config(GUIDE.blocks("hocon").get(0) + """
 
-                defaults = v2
                 local.server = "%s"
                 remotes.cloud.server = "%s"
                 bridges.up { remote = cloud, filter_topic = "a/east/#", remote_topic = "${topic}" }

@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EmqxScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
 

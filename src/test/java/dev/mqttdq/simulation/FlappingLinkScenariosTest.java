@@ -29,11 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FlappingLinkScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String DOWN = """
-            defaults = v2
             bridges.down { source = cloud, remote = local, filter_topic = "cmd/#", remote_topic = "${topic}" }
             """;
 

@@ -61,7 +61,7 @@ final class GatewaySite implements AutoCloseable {
     void start(String settings) throws IOException {
         Path data = Files.createDirectories(directory.resolve("data"));
         Configuration configuration = ConfigurationSources.hocon("""
-                        local.server = "127.0.0.1:%d"
+                        local { server = "127.0.0.1:%d", clientid_prefix = mqtt-dq- }
                         remotes.cloud { server = "127.0.0.1:%d", username = site }
                         """.formatted(LOCAL_PORT, REMOTE_PORT) + settings)
                 .property("mqtt-dq.data-dir", data.toString())

@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 class HangUpScenariosTest {
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String DOWN =

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InvalidTopicScenariosTest {
 
     private static final String RIGHT = """
-            defaults = v2
             bridges.up {
               remote = cloud, filter_topic = "p/#", remote_topic = "${topic}"
               pool_size = 1, buffer_pool_size = 1, queue.dead_letter_bytes = 64KB

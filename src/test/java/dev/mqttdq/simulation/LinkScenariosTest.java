@@ -40,7 +40,6 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("ci")
 class LinkScenariosTest {
 
-    private static final String V2 = "defaults = v2\n";
     private static final String UP =
             "bridges.up { remote = cloud, filter_topic = \"data/#\", remote_topic = \"${topic}\" }\n";
     private static final String DOWN = down("down", "cmd/#");
@@ -104,7 +103,7 @@ class LinkScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {V2, "remotes.cloud.clientid = device\n"})
+    @ValueSource(strings = {"", "remotes.cloud.clientid = device\n"})
     void showsADowngradeUntilMqtt5IsBack(String settings) throws IOException {
         site.gateway.admission = (version, clientId) -> version == 5 ? BAD_VERSION : ACCEPT;
         site.start(settings + UP);
@@ -131,15 +130,17 @@ class LinkScenariosTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SAME_SESSION, v1, auto",
-        "SAME_SESSION, v2, v4",
-        "SAME_SESSION, v2, auto",
-        "SEPARATE_SESSIONS, v2, auto"
+        "SAME_SESSION, false, auto",
+        "SAME_SESSION, true, v4",
+        "SAME_SESSION, true, auto",
+        "SEPARATE_SESSIONS, true, auto"
     })
-    void usesOneConnectionIfItsOwnDisplaceEachOther(LoginLimit limit, String defaults, String version)
+    void usesOneConnectionIfItsOwnDisplaceEachOther(LoginLimit limit, boolean onDemand, String version)
             throws IOException {
         site.gateway.loginLimit = limit;
-        site.start("defaults = %s, remotes.cloud.proto_ver = %s%n".formatted(defaults, version) + UP + DOWN);
+        site.start("bridges.up.connect_on_demand = %s, remotes.cloud.proto_ver = %s%n".formatted(onDemand, version)
+                + UP
+                + DOWN);
 
         assertThat(awaitWarning(ofSeconds(10), "up", SINGLE).advice()).contains("remotes.cloud.clientid");
         site.run(ofSeconds(10));
@@ -161,7 +162,7 @@ class LinkScenariosTest {
     @Test
     void aBacklogDoesNotKeepOpeningConnectionsOnDemand() throws IOException {
         site.gateway.loginLimit = LoginLimit.SAME_SESSION;
-        site.start(V2 + UP + "bridges.up.max_inflight = 1");
+        site.start(UP + "bridges.up.max_inflight = 1");
         awaitOk(ofSeconds(10), "up");
 
         IntStream.range(0, 2_000).forEach(i -> site.local.publish("data/" + i % 16, "reading"));
@@ -179,7 +180,7 @@ class LinkScenariosTest {
 
     @Test
     void aRestartKeepsTheLimitAndWithItTheSession() throws IOException {
-        String settings = V2 + UP + down("z-starts-last", "cmd/#");
+        String settings = UP + down("z-starts-last", "cmd/#");
         site.gateway.loginLimit = LoginLimit.SAME_SESSION;
         site.start(settings);
         awaitWarning(ofSeconds(10), "up", SINGLE);
@@ -199,7 +200,7 @@ class LinkScenariosTest {
     @Test
     void checksTheLimitAgainWithoutEndingTheSession() throws IOException {
         site.gateway.loginLimit = LoginLimit.SAME_SESSION;
-        site.start(V2 + UP + DOWN + "bridges.up { pool_size = 1, buffer_pool_size = 1 }");
+        site.start(UP + DOWN + "bridges.up { pool_size = 1, buffer_pool_size = 1 }");
         awaitWarning(ofSeconds(10), "up", SINGLE);
         site.run(ofMinutes(1));
         int sessions = site.cloud.model.sessionsCreated;
@@ -217,7 +218,7 @@ class LinkScenariosTest {
     @Test
     void usesSeparateConnectionsAgainWhenTheLimitIsLifted() throws IOException {
         site.gateway.loginLimit = LoginLimit.SEPARATE_SESSIONS;
-        String settings = V2 + UP + DOWN + "bridges.up { pool_size = 1, buffer_pool_size = 1 }";
+        String settings = UP + DOWN + "bridges.up { pool_size = 1, buffer_pool_size = 1 }";
         site.start(settings);
         awaitWarning(ofSeconds(10), "up", SINGLE);
         site.run(ofSeconds(10));
@@ -238,7 +239,7 @@ class LinkScenariosTest {
     @Test
     void namesTheRemedyIfSeveralSourceSessionsDisplaceEachOther() throws IOException {
         site.gateway.loginLimit = LoginLimit.SEPARATE_SESSIONS;
-        site.start(V2 + DOWN + down("other", "other/#"));
+        site.start(DOWN + down("other", "other/#"));
 
         Warning warning = awaitWarning(ofMinutes(2), "down", "connections_displaced");
 
@@ -261,7 +262,7 @@ class LinkScenariosTest {
     @Test
     void showsIgnoredPingsUntilTheRemoteAnswersOne() throws IOException {
         site.gateway.dropped.add(PINGREQ);
-        site.start(V2 + UP + "bridges.up.remote_qos = 0");
+        site.start(UP + "bridges.up.remote_qos = 0");
         awaitOk(ofSeconds(10), "up");
         site.local.publish("data/1", "reading");
 
@@ -293,7 +294,7 @@ class LinkScenariosTest {
         if (dropsUnsubscribe) {
             site.gateway.dropped.add(UNSUBSCRIBE);
         }
-        site.start(V2 + UP + "bridges.up.remote_qos = 0\n" + setting);
+        site.start(UP + "bridges.up.remote_qos = 0\n" + setting);
         awaitOk(ofSeconds(10), "up");
         List<String> payloads =
                 IntStream.range(0, 110).mapToObj(Integer::toString).toList();
@@ -327,7 +328,7 @@ class LinkScenariosTest {
 
     @Test
     void keepsQos0OverALinkThatKeepsFallingSilent() throws IOException {
-        site.start(V2 + UP + "bridges.up { remote_qos = 0, connect_on_demand = false }");
+        site.start(UP + "bridges.up { remote_qos = 0, connect_on_demand = false }");
         awaitOk(ofSeconds(10), "up");
 
         for (int outage = 1; outage <= 4; outage++) {
@@ -398,7 +399,7 @@ class LinkScenariosTest {
     @Test
     void aProxyWithTheTimeoutOfTheKeepAliveClosesNothing() throws IOException {
         site.gateway.idleTimeout = ofSeconds(60);
-        site.start(V2 + UP + DOWN);
+        site.start(UP + DOWN);
 
         site.run(ofMinutes(10));
 
@@ -463,14 +464,14 @@ class LinkScenariosTest {
     /** mosquitto's bridge makes 6 attempts in 100 s. */
     @ParameterizedTest
     @CsvSource({
-        "v1, , false", "v1, NOT_AUTHORIZED, false", "v1, CLOSE, false", "v2, , false", "v2, NOT_AUTHORIZED, false",
-                "v2, CLOSE, false",
-        "v1, , true", "v1, NOT_AUTHORIZED, true", "v1, CLOSE, true", "v2, , true", "v2, NOT_AUTHORIZED, true",
-                "v2, CLOSE, true"
+        "false, , false", "false, NOT_AUTHORIZED, false", "false, CLOSE, false", "true, , false",
+                "true, NOT_AUTHORIZED, false", "true, CLOSE, false",
+        "false, , true", "false, NOT_AUTHORIZED, true", "false, CLOSE, true", "true, , true",
+                "true, NOT_AUTHORIZED, true", "true, CLOSE, true"
     })
-    void aRefusingRemoteGetsAtMostTwelveAttemptsIn100Seconds(String defaults, @Nullable Admission how, boolean wasUp)
+    void aRefusingRemoteGetsAtMostTwelveAttemptsIn100Seconds(boolean onDemand, @Nullable Admission how, boolean wasUp)
             throws IOException {
-        site.start("defaults = " + defaults + "\n" + UP + DOWN);
+        site.start("bridges.up.connect_on_demand = " + onDemand + "\n" + UP + DOWN);
         if (wasUp) {
             site.run(ofMinutes(2));
             site.connectionAttempts = 0;

@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LossScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
 

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PublishingEditScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String DOWN = """

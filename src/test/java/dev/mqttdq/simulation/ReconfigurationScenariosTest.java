@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReconfigurationScenariosTest {
 
     private static final String UP = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String RESIZED = UP + "bridges.up.buffer_pool_size = 8\n";

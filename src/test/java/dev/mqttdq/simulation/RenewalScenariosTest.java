@@ -160,7 +160,6 @@ class RenewalScenariosTest {
 
     private void start(String settings) {
         site.start("""
-                defaults = v2
                 remotes.cloud { username = site, password_file = "%s" }
                 """.formatted(password) + settings);
         connections.clear();

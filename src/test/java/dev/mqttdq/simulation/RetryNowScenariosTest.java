@@ -39,7 +39,7 @@ class RetryNowScenariosTest {
 
     /** Returns just after an attempt, with the longest back-off ahead. */
     private void beginOutage(String settings) throws IOException {
-        site.start("defaults = v2\n" + BRIDGE + settings);
+        site.start(BRIDGE + settings);
         site.run(ofSeconds(2));
         site.uplink.setState(Link.State.REFUSING);
         site.run(ofMinutes(5));
@@ -79,7 +79,7 @@ class RetryNowScenariosTest {
     @Test
     void theLimitAgainstBansStillApplies() throws IOException {
         site.gateway.admission = (version, clientId) -> BrokerGateway.Admission.NOT_AUTHORIZED;
-        site.start("defaults = v2\n" + BRIDGE + DOWN + ", remotes.cloud.max_connects_per_minute = 3");
+        site.start(BRIDGE + DOWN + ", remotes.cloud.max_connects_per_minute = 3");
 
         for (int request = 0; request < 100; request++) {
             site.operations().resume("b");

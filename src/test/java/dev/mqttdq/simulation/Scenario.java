@@ -152,7 +152,9 @@ final class Scenario {
     private final Set<String> removed = new TreeSet<>();
     private final Set<String> disabled = new TreeSet<>();
     private final int consumers;
-    private final String defaults;
+    /** Whether the file spells out the values that the EMQX plugin has by default. */
+    private final boolean pluginValues;
+
     private final boolean batched;
     private final boolean direct;
     private final boolean waitsWhenFull;
@@ -174,7 +176,7 @@ final class Scenario {
         this.random = random;
         this.directory = directory;
         waitsWhenFull = direct && random.nextBoolean();
-        defaults = random.nextBoolean() ? "v1" : "v2";
+        pluginValues = random.nextBoolean();
         consumers = random.nextInt(3) > 0 ? 0 : 1 + random.nextInt(2);
         batched = random.nextInt(Integer.getInteger("simulation.batchedOneIn", 4)) == 0;
 
@@ -498,13 +500,26 @@ final class Scenario {
                 .formatted(
                         route.equals(QUEUE) ? "queues.declare" : "bridges",
                         name,
-                        fixed.get(route) + source(route),
+                        pluginValues(route) + fixed.get(route) + source(route),
                         reloadable.get(route).replace("NAME", name)
                                 + arrivalSettings(route)
                                 + lastHopSettings(route)
                                 + compression(route),
                         renamed.contains(route) ? ", renamed_from = " + route : "",
                         disabled.contains(route) ? ", enable = false" : "");
+    }
+
+    /** They come first, so that the route's own settings override them. */
+    private String pluginValues(String route) {
+        if (!pluginValues) {
+            return "";
+        }
+        if (route.equals(QUEUE)) {
+            return "is_lastvalue = true, ";
+        }
+        return "proto_ver = v4, max_inflight = 32, keepalive_s = 60, connect_on_demand = false, pool_size = 4,"
+                + " buffer_pool_size = 4, topic_interval_by = sending, clientid_prefix = emqx-dq-" + nameOf(route)
+                + "-, ";
     }
 
     /** Derived like {@link #derivedRemoteSettings}. A reload can switch them, but keeps the format. */
@@ -547,8 +562,9 @@ final class Scenario {
     }
 
     private String settings(String host) {
-        return "defaults = " + defaults
-                + "\nlocal.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
+        return "local.clientid_prefix = mqtt-dq-\n"
+                + (pluginValues ? "remotes.r { clientid_prefix = mqtt-dq-, watch_drops = true }\n" : "")
+                + "local.server = \"127.0.0.1:%d\"%nremotes.r { server = \"127.0.0.1:%d\"%s }%n"
                         .formatted(LOCAL_PORT, REMOTE_PORT, remote.replace("HOST", host) + derivedRemoteSettings())
                 + (direct && host.equals(MAIN_HOST) ? listenerSettings() : "")
                 + (compresses(QUEUE) ? "" : "queues.compress = false\n")

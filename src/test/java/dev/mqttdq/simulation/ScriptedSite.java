@@ -172,11 +172,12 @@ final class ScriptedSite implements AutoCloseable {
 
     private Configuration load(String settings) {
         return ConfigurationSources.hocon("""
-                        local.server = "127.0.0.1:%d"
+                        local { server = "127.0.0.1:%d", clientid_prefix = mqtt-dq- }
                         remotes.cloud { server = "127.0.0.1:%d", max_reconnect_delay_s = 5 }
                         """.formatted(LOCAL_PORT, LOCAL_PORT + 1) + settings)
                 .property("mqtt-dq.data-dir", data().toString())
                 .property("mqtt-dq.node-name", "node")
+                .property("mqtt-dq.cluster.secret", "shared")
                 .property("mqtt-dq.cluster.enabled", Boolean.toString(clustered))
                 .load();
     }

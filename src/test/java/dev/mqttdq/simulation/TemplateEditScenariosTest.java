@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TemplateEditScenariosTest {
 
     private static final String RIGHT = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "p/#", remote_topic = "${topic}", queue.dead_letter_bytes = 64KB }
             """;
     private static final String NEEDS_LEVEL_3 = "bridges.up.remote_topic = \"p/${topic.2}/${topic.3}\"\n";

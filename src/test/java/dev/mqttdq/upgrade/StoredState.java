@@ -138,9 +138,10 @@ final class StoredState implements AutoCloseable {
         assertThat(publisher.awaitAcknowledged()).isZero();
     }
 
-    /** Applies from the next start. */
-    void switchToDefaultsV2() {
+    /** Call it before the first start. */
+    void useDefaultsV2() {
         defaults = "defaults = v2\n";
+        configure(1, bridge("old", "old", ""));
     }
 
     /** @param atBroker messages for {@code up/a} that were published while no service ran */

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replaces the running jar of each release with the packaged one. */
 @Tag("system")
@@ -36,6 +35,10 @@ class UpgradeIT {
 
     @TempDir
     Path directory;
+
+    static List<String> releasesWithDefaultsV2() {
+        return Releases.ALL.subList(Releases.ALL.indexOf("691928e9"), Releases.ALL.size());
+    }
 
     static List<String> olderReleases() {
         return Releases.olderFrom("9966f4f");
@@ -54,25 +57,24 @@ class UpgradeIT {
         upgrade(release, state -> {});
     }
 
-    /** The last release without {@code defaults}, and the first with it. */
     @ParameterizedTest
-    @ValueSource(strings = {"423ecbbd", "691928e9"})
+    @MethodSource("releasesWithDefaultsV2")
     @Tag("upgrades")
-    void keepsThemWhenTheUpgradeSwitchesToDefaultsV2(String release) {
-        upgrade(release, StoredState::switchToDefaultsV2);
+    void keepsThemIfTheReleaseRanWithDefaultsV2(String release) {
+        upgrade(release, StoredState::useDefaultsV2);
     }
 
-    private void upgrade(String release, Consumer<StoredState> whileStopped) {
+    private void upgrade(String release, Consumer<StoredState> prepare) {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = StoredState.strictRemote();
                 StoredState state =
                         new StoredState(release, "upgrade-" + release, directory.resolve("data"), local, remote)) {
+            prepare.accept(state);
             try (ServiceProcess old = state.service.release(release).start().awaitReady()) {
                 state.fill(old);
                 old.terminate();
             }
             state.publish(100, "up/a");
-            whileStopped.accept(state);
 
             state.service.packaged();
             state.startAndVerify(100);

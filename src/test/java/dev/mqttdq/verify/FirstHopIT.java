@@ -223,7 +223,6 @@ class FirstHopIT {
     private ServiceProcess.Builder builder(int port, String setting) {
         return ServiceProcess.builder("first-hop", directory.resolve("data"))
                 .config("""
-                defaults = v2
                 local.server = "127.0.0.1:%d"
                 remotes.cloud.server = "%s"
                 bridges.to-cloud { remote = cloud, filter_topic = "#", remote_topic = "${topic}" }

@@ -17,7 +17,6 @@ import dev.mqttdq.config.edit.ConfigurationWriter.Mode;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.TopicFilter;
@@ -142,15 +141,8 @@ class ConfigurationController {
     /** The section {@code local}, in the form in which {@link #replace} accepts it. */
     @GetMapping("/config/local")
     ResponseEntity<Map<String, Object>> local() {
-        Configuration active = configurations.current().configuration();
-        Map<String, Object> local = EffectiveConfiguration.broker(active, active.local());
-        // Written back, this default would stop following ssl.enable.
-        if (active.defaults() == Defaults.V2
-                && active.implied().contains("local.ssl.verify")
-                && local.get("ssl") instanceof Map<?, ?> ssl) {
-            ssl.remove("verify");
-        }
-        return PluginApi.json(local);
+        return PluginApi.json(
+                EffectiveConfiguration.local(configurations.current().configuration()));
     }
 
     @PutMapping("/config")

@@ -72,7 +72,7 @@ public final class QueuePeers extends RemoteQueues {
 
     private List<ServerAddress> listed() {
         ClusterSettings cluster = settings.get();
-        return cluster.enabled() && !cluster.secret().isEmpty() ? cluster.peers() : List.of();
+        return cluster.enabled() ? cluster.peers() : List.of();
     }
 
     /** The only one whose host has the name of this instance, as in a StatefulSet; null for none. */

@@ -5,7 +5,6 @@ import dev.mqttdq.config.value.Secret;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.util.Base64;
 import java.util.UUID;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * How peers authenticate to each other. The cluster secret grants access to status and message queues.
  *
  * @param secret the current cluster secret; empty if none is configured
- * @param fallback the Authorization header to send if there is no cluster secret
+ * @param fallback the Authorization header to send to itself by an instance without a cluster
  * @param tls the trusted certificates if the REST API uses TLS, otherwise null
  * @param contextPath the prefix of API paths; may be empty
  */
@@ -32,12 +31,6 @@ public record PeerAccess(
     /** Falls back to a random token, with which an instance can still query itself. */
     public PeerAccess(Supplier<Secret> secret, @Nullable SSLContext tls, String contextPath) {
         this(secret, new Secret(BEARER + UUID.randomUUID()), tls, contextPath);
-    }
-
-    /** Falls back to the API credentials, which is deprecated. */
-    public PeerAccess withFallback(String username, String password) {
-        String credentials = Base64.getEncoder().encodeToString(bytes(username + ":" + password));
-        return new PeerAccess(secret, new Secret("Basic " + credentials), tls, contextPath);
     }
 
     /** @throws IllegalArgumentException for a host that is invalid in a URI, such as one with an underscore */

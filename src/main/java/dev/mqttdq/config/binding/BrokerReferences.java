@@ -12,9 +12,6 @@ public final class BrokerReferences {
 
     private static final String REMOTES = "remotes";
 
-    /** Release 9966f4f allowed a remote named like the local broker; as a destination, the remote wins. */
-    private static final String SHADOWING = REMOTES + "." + BrokerSettings.LOCAL;
-
     private static final Settings<BrokerSettings> BROKER = new Settings<>(BrokerSettings.class);
 
     /** The listener in the role of a source broker, with all defaults. */
@@ -27,8 +24,6 @@ public final class BrokerReferences {
     /** The brokers that bridges may refer to, once they are read. */
     private final Map<String, Object> brokers = new HashMap<>();
 
-    private @Nullable Object shadowing;
-
     /** @param variables the variable references that have been read, by key */
     BrokerReferences(ValidationReport findings, Map<String, String> variables) {
         this.findings = findings;
@@ -40,11 +35,6 @@ public final class BrokerReferences {
         Spellings.expandUrl(written, path.isEmpty() ? "local." : "", path, findings);
     }
 
-    /** The components that an item gets from its name and key. */
-    static Map<String, ?> identityOf(String name, String key) {
-        return key.equals(SHADOWING) ? Map.of("name", name, "shadowsLocal", true) : Map.of("name", name);
-    }
-
     /**
      * Registers the brokers once the remotes are read. The local broker precedes them.
      *
@@ -53,14 +43,13 @@ public final class BrokerReferences {
     void afterReading(String place, @Nullable Object value, Map<String, Object> values) {
         if (place.equals(REMOTES)) {
             brokers.putAll(SettingsTree.map(value));
-            shadowing = brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
+            brokers.put(BrokerSettings.LOCAL, BROKER.create(BrokerSettings.LOCAL, values));
         }
     }
 
     /** The broker with this name. An unknown name is refused, and gets a placeholder. */
     Object resolve(Object name, String key, String bridge) {
-        boolean shadowed = shadowing != null && name.equals(BrokerSettings.LOCAL) && key.endsWith(".remote");
-        Object broker = shadowed ? shadowing : brokers.get(name);
+        Object broker = brokers.get(name);
         if (broker == null && name.equals(BrokerSettings.LISTENER)) {
             if (key.endsWith(".source")) {
                 return LISTENER;
@@ -89,6 +78,10 @@ public final class BrokerReferences {
 
     private static BrokerSettings standIn(Object name) {
         return new SettingsReader(new ValidationReport())
-                .read(BROKER, Map.of("server", "localhost"), "", Map.of("name", name));
+                .read(
+                        BROKER,
+                        Map.of("server", "localhost", "clientid_prefix", BrokerSettings.COMMON_PREFIX),
+                        "",
+                        Map.of("name", name));
     }
 }

@@ -6,8 +6,6 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
-import dev.mqttdq.config.settings.SslSettings;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
@@ -21,20 +19,27 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The default values that depend on other settings. The records' annotations hold the constant ones, which are those of
- * {@code defaults = v1}. Settings are read in the order of their declaration, so a default can use earlier values. For
- * one reading of a configuration.
+ * The default values that depend on other settings or on the site. The records' annotations hold the constant ones.
+ * Settings are read in the order of their declaration, so a default can use earlier values. For one reading of a
+ * configuration.
  */
 final class DerivedDefaults {
 
+    /** How the instances of a site share their work. */
+    private enum Deployment {
+        ALONE,
+        /** Sessions move between the instances. */
+        KAFKA,
+        /** The instances use shared subscriptions. */
+        CLUSTER
+    }
+
     /** When a row of the table applies. */
     private enum Condition {
-        /** With {@code defaults = v2}. */
-        V2,
+        ALWAYS,
         /** In a queue with {@code consumers = devices}. */
         DEVICES
     }
@@ -48,21 +53,24 @@ final class DerivedDefaults {
      * @param key that of the setting. The local broker's keys start with "local.".
      * @param written what the section sets
      * @param values the section's earlier settings, by key
-     * @param sharesSessions whether several instances must agree on the client IDs for subscribing
      */
     private record Section(
             String key,
             Map<String, Object> written,
             Map<String, Object> values,
-            Supplier<String> siteId,
-            boolean sharesSessions) {
+            SiteValues site,
+            Deployment deployment) {
 
         BrokerSettings remote() {
             return (BrokerSettings) Objects.requireNonNull(values.get("remote"));
         }
 
+        boolean isOfLocalBroker() {
+            return key.startsWith("local.");
+        }
+
         String sitePrefix() {
-            return "dq-" + siteId.get() + "-";
+            return "dq-" + site.siteId().get() + "-";
         }
     }
 
@@ -70,31 +78,31 @@ final class DerivedDefaults {
     private static final Map<Class<?>, Map<String, Row>> TABLE = Map.of(
             BridgeSettings.class,
             Map.ofEntries(
-                    v2("protoVer", bridge -> bridge.remote().protoVer().label()),
-                    v2("protoFallback", DerivedDefaults::protoFallback),
-                    v2("clientidPrefix", DerivedDefaults::bridgePrefix),
-                    v2(
+                    always("protoVer", bridge -> bridge.remote().protoVer().label()),
+                    always("protoFallback", DerivedDefaults::protoFallback),
+                    always("clientidPrefix", DerivedDefaults::bridgePrefix),
+                    always(
                             "keepalive",
                             bridge -> Long.toString(bridge.remote().keepalive().toSeconds())),
-                    v2("connectOnDemand", DerivedDefaults::connectOnDemand),
-                    v2("maxInflight", bridge -> SettingType.AUTO)),
+                    always("connectOnDemand", DerivedDefaults::connectOnDemand),
+                    always("poolSize", bridge -> singleForCommands(bridge, "buffer_pool_size")),
+                    always("bufferPoolSize", bridge -> singleForCommands(bridge, "pool_size"))),
             BrokerSettings.class,
             Map.ofEntries(
-                    v2("clientidPrefix", DerivedDefaults::remotePrefix),
-                    // The local broker keeps its drop warning.
-                    v2("watchDrops", broker -> broker.key.equals("watch_drops") ? "false" : null)),
-            SslSettings.class,
-            Map.ofEntries(v2("verify", DerivedDefaults::verify)),
+                    always("clientidPrefix", DerivedDefaults::brokerPrefix),
+                    always("sessionExpiry", DerivedDefaults::sessionExpiry),
+                    // At a remote, the subscription to $SYS would use the link.
+                    always("watchDrops", broker -> broker.isOfLocalBroker() ? "true" : null)),
             MessageQueueSettings.class,
             Map.ofEntries(
-                    v2("lastValue", queue -> Boolean.toString(queue.written.containsKey("key_expression"))),
+                    always("lastValue", queue -> Boolean.toString(queue.written.containsKey("key_expression"))),
                     forDevices("groupLevels", DerivedDefaults::groupLevels),
                     forDevices("ackTimeout", queue -> "60s"),
                     forDevices("maxDeliveries", queue -> "10")));
 
     private final ValidationReport findings;
     private final Function<String, @Nullable String> environment;
-    private final Supplier<String> siteId;
+    private final SiteValues site;
 
     /** The keys whose values were derived. */
     private final Set<String> implied = new HashSet<>();
@@ -102,27 +110,24 @@ final class DerivedDefaults {
     /** The queues that are regular only by default. */
     private final Set<String> untyped = new HashSet<>();
 
-    /** Read before all other settings. */
-    private Defaults version = Defaults.V1;
-
     /** Whether the local broker reports the publisher of a message, which is then the default key expression. */
     private boolean brokerReportsPublisher;
 
-    private boolean sharesSessions;
+    private Deployment deployment;
 
     DerivedDefaults(
             ValidationReport findings,
             Function<String, @Nullable String> environment,
-            Supplier<String> siteId,
-            boolean sharesSessions) {
+            SiteValues site,
+            boolean clustered) {
         this.findings = findings;
         this.environment = environment;
-        this.siteId = siteId;
-        this.sharesSessions = sharesSessions;
+        this.site = site;
+        deployment = clustered ? Deployment.CLUSTER : Deployment.ALONE;
     }
 
-    private static Map.Entry<String, Row> v2(String component, Function<Section, @Nullable String> value) {
-        return Map.entry(component, new Row(Condition.V2, value));
+    private static Map.Entry<String, Row> always(String component, Function<Section, @Nullable String> value) {
+        return Map.entry(component, new Row(Condition.ALWAYS, value));
     }
 
     private static Map.Entry<String, Row> forDevices(String component, Function<Section, @Nullable String> value) {
@@ -138,7 +143,7 @@ final class DerivedDefaults {
 
     private static String bridgePrefix(Section bridge) {
         BrokerSettings remote = bridge.remote();
-        boolean usesSitePrefix = remote.isLocal() || remote.hasDefaultClientIdPrefix();
+        boolean usesSitePrefix = remote.isLocal() || remote.hasCommonClientIdPrefix();
         String prefix = usesSitePrefix ? bridge.sitePrefix() : remote.clientidPrefix();
         return prefix + bridge.values.get("name") + "-";
     }
@@ -149,15 +154,30 @@ final class DerivedDefaults {
         return Boolean.toString(bridge.remote().connections() == 0 && !persistent);
     }
 
-    /** The local broker keeps its sessions. */
-    private static @Nullable String remotePrefix(Section broker) {
-        boolean isRemote = broker.key.equals("clientid_prefix");
-        return isRemote && !broker.sharesSessions ? broker.sitePrefix() : null;
+    /**
+     * Commands to different topics must keep their order, so a bridge to the local broker has one partition. Batches
+     * come from many sites, and a written limit counts per partition.
+     *
+     * @param counterpart the other of the two pool sizes
+     */
+    private static @Nullable String singleForCommands(Section bridge, String counterpart) {
+        boolean unbatches = !Spellings.word(bridge.written.getOrDefault("unbatch", "false"), List.of())
+                .equals("false");
+        if (!bridge.remote().isLocal() || unbatches || bridge.written.containsKey("queue.max_total_bytes")) {
+            return null;
+        }
+        return bridge.written.getOrDefault(counterpart, 1).toString().equals("1") ? "1" : null;
     }
 
-    private static @Nullable String verify(Section ssl) {
-        boolean enabled = Boolean.TRUE.equals(ssl.values.get(ssl.key.replace("verify", "enable")));
-        return enabled ? "verify_peer" : null;
+    /** The data directory records the local broker's prefix, so that no later change moves a session. */
+    private static String brokerPrefix(Section broker) {
+        String prefix = broker.deployment == Deployment.ALONE ? broker.sitePrefix() : BrokerSettings.COMMON_PREFIX;
+        return broker.isOfLocalBroker() ? broker.site.recordedPrefix().apply(prefix) : prefix;
+    }
+
+    private static String sessionExpiry(Section broker) {
+        return Long.toString(BrokerSettings.defaultSessionExpiry(broker.deployment == Deployment.CLUSTER)
+                .toSeconds());
     }
 
     private static @Nullable String groupLevels(Section queue) {
@@ -172,37 +192,38 @@ final class DerivedDefaults {
         return TABLE.getOrDefault(component.getDeclaringRecord(), Map.of()).get(component.getName());
     }
 
-    static boolean hasV2Default(Setting setting) {
+    static boolean isDerived(Setting setting) {
         Row row = rowOf(setting);
-        return row != null && row.condition == Condition.V2;
+        return row != null && row.condition == Condition.ALWAYS;
     }
 
     /** Continues from a configuration that has been read, for a queue that is created in addition. */
     void inherit(MessageQueuesSettings configured) {
         brokerReportsPublisher = configured.fromProperty() != null;
-        version = configured.defaults();
     }
 
     /** Call it before a section is read, for the defaults that depend on later settings. */
     void lookAhead(Map<String, Object> written) {
         brokerReportsPublisher |=
                 !written.getOrDefault("queues.from_property", "").equals("");
-        sharesSessions |= isClustered(written);
-    }
-
-    private boolean isClustered(Map<String, Object> written) {
         if (Spellings.word(written.getOrDefault("cluster.enabled", ""), List.of())
                 .equals("true")) {
-            return true;
+            deployment = Deployment.CLUSTER;
+        } else if (deployment == Deployment.ALONE && usesKafka(written)) {
+            deployment = Deployment.KAFKA;
         }
+    }
+
+    private boolean usesKafka(Map<String, Object> written) {
         String engine = String.valueOf(written.get("engine.type"));
         Optional<String> variable = VariableReference.nameIn(engine);
         String type = variable.isPresent() ? environment.apply(variable.get()) : engine;
         return SettingType.label(EngineSettings.Type.KAFKA).equalsIgnoreCase(type);
     }
 
+    /** Whether several instances must agree on the client IDs for subscribing. */
     boolean sharesSessions() {
-        return sharesSessions;
+        return deployment != Deployment.ALONE;
     }
 
     boolean isImplied(String place) {
@@ -221,14 +242,14 @@ final class DerivedDefaults {
         if (raw != null && !raw.equals("")) {
             return raw;
         }
-        if (hasV2Default(setting) || place.equals(Configuration.LOCAL_SERVER)) {
+        if (isDerived(setting) || place.equals(Configuration.LOCAL_SERVER)) {
             implied.add(place);
         }
         Row row = rowOf(setting);
         if (row == null || !holds(row.condition, values)) {
             return raw;
         }
-        String derived = row.value.apply(new Section(setting.key(), written, values, siteId, sharesSessions));
+        String derived = row.value.apply(new Section(setting.key(), written, values, site, deployment));
         if (setting.key().equals("is_lastvalue") && "false".equals(derived)) {
             untyped.add(String.valueOf(values.get("name")));
         }
@@ -237,7 +258,7 @@ final class DerivedDefaults {
 
     private boolean holds(Condition condition, Map<String, Object> values) {
         return switch (condition) {
-            case V2 -> version == Defaults.V2;
+            case ALWAYS -> true;
             case DEVICES -> values.get("consumers") == MessageQueueSettings.ConsumerType.DEVICES;
         };
     }
@@ -250,18 +271,11 @@ final class DerivedDefaults {
         return setting.byDefault().replace("<name>", item);
     }
 
-    void afterReading(@Nullable Object value) {
-        if (value instanceof Defaults chosen) {
-            version = chosen;
-        }
-    }
-
     /** Adds the components that record what was derived, for the whole configuration or its queues section. */
     void addComponents(Map<String, Object> values) {
         values.put("implied", Set.copyOf(implied));
         for (String section : List.of("", "queues.")) {
             values.putIfAbsent(section + "untyped", Set.copyOf(untyped));
-            values.putIfAbsent(section + Settings.DEFAULTS, version);
         }
     }
 
@@ -304,11 +318,8 @@ final class DerivedDefaults {
         if (tree.keySet().stream().noneMatch(key -> key.contains("auto_create"))) {
             implied.add("queues.auto_create");
         }
-        boolean isDefaultType = lastValue;
-        if (version != Defaults.V1) {
-            isDefaultType =
-                    !lastValue && tree.keySet().stream().noneMatch(key -> key.contains("auto_create.lastvalue"));
-        }
+        boolean isDefaultType =
+                !lastValue && tree.keySet().stream().noneMatch(key -> key.contains("auto_create.lastvalue"));
         return itself.equals("") ? isThere || isDefaultType : itself;
     }
 }

@@ -7,7 +7,6 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.config.value.SecretText;
 import java.nio.file.Path;
@@ -34,10 +33,7 @@ public final class EffectiveConfiguration {
     /** Shown in place of this site's values, so that a configuration that is written back still serves every site. */
     private final Map<String, Object> templates;
 
-    /**
-     * Under v2, the keys to omit: written back, their values would stop following the site and the remote. Null
-     * otherwise.
-     */
+    /** The keys to omit, because written back, their values would stop following other settings. Null omits none. */
     private final @Nullable Set<String> implied;
 
     private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {
@@ -63,10 +59,10 @@ public final class EffectiveConfiguration {
 
     /** {@code {"bridges": …, "remotes": …, "queues": …}}; directories below the data directory are relative to it. */
     public static Map<String, Object> of(Configuration configuration) {
-        return sections(configuration, configuration.defaults() == Defaults.V2 ? configuration.implied() : null);
+        return sections(configuration, configuration.implied());
     }
 
-    /** Like {@link #of(Configuration)}, but with the default values of v2 too. For comparing, not for writing back. */
+    /** Like {@link #of(Configuration)}, but with the derived defaults too. For comparing, not for writing back. */
     public static Map<String, Object> resolved(Configuration configuration) {
         return sections(configuration, null);
     }
@@ -76,9 +72,6 @@ public final class EffectiveConfiguration {
                         configuration.dataDir(), configuration.variables(), configuration.templates(), omitted)
                 .tree(Settings.ALL, configuration, "");
         Map<String, Object> tree = new LinkedHashMap<>();
-        if (configuration.defaults() == Defaults.V2) {
-            tree.put(Settings.DEFAULTS, SettingType.label(Defaults.V2));
-        }
         List.of("bridges", "remotes", "queues").forEach(key -> tree.put(key, Objects.requireNonNull(all.get(key))));
         return tree;
     }
@@ -92,6 +85,12 @@ public final class EffectiveConfiguration {
     public static Map<String, Object> bridge(Configuration configuration, BridgeSettings bridge) {
         return new EffectiveConfiguration(Path.of(""), configuration.variables())
                 .tree(new Settings<>(BridgeSettings.class), bridge, SettingsTree.item("bridges", bridge.name()));
+    }
+
+    /** The section {@code local} without its derived defaults, in the form in which it can be written back. */
+    public static Map<String, Object> local(Configuration configuration) {
+        return new EffectiveConfiguration(Path.of(""), configuration.variables(), Map.of(), configuration.implied())
+                .tree(new Settings<>(BrokerSettings.class), configuration.local(), BrokerSettings.LOCAL);
     }
 
     /** The fields of a remote, or of the local broker. */
@@ -132,7 +131,7 @@ public final class EffectiveConfiguration {
                 // The local broker is always configured, so its advanced settings are always shown.
                 boolean isQuiet = setting.quiet() && !place.startsWith("local.");
                 boolean isShown;
-                if (implied != null && setting.hasV2Default()) {
+                if (implied != null && setting.hasDerivedDefault()) {
                     isShown = !implied.contains(place);
                 } else {
                     isShown = !isQuiet || !isDefault(setting, value, written);

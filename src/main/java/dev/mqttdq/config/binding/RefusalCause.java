@@ -2,7 +2,6 @@ package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
-import dev.mqttdq.config.value.ProcessText;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -88,9 +87,6 @@ final class RefusalCause {
                         "a dot in a user name starts a block of keys; quote the name, as in users.\"pump.3\"");
             }
             return Optional.of("it takes one value, not a block of keys");
-        }
-        if (ProcessText.isCorrupted(value.toString())) {
-            return Optional.of("it " + ProcessText.problem());
         }
         if (isLimit(setting) && NO_LIMIT.matcher(value.toString()).matches()) {
             return Optional.of(withoutLimit(setting));

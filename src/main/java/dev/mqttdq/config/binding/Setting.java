@@ -136,9 +136,9 @@ public record Setting(
                 || form == Form.VALUE && Objects.requireNonNull(type).isList();
     }
 
-    /** Whether {@code defaults = v2} can replace the annotated default. */
-    public boolean hasV2Default() {
-        return DerivedDefaults.hasV2Default(this);
+    /** Whether other settings or the site can replace the annotated default. */
+    public boolean hasDerivedDefault() {
+        return DerivedDefaults.isDerived(this);
     }
 
     /** Whether a record has a value for it other than the annotated default. */

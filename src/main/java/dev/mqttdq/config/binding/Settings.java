@@ -45,21 +45,12 @@ public final class Settings<R> {
             "limits.max_shard_message_count", "limits.max_message_count",
             "limits.max_shard_message_bytes", "limits.max_message_bytes");
 
-    /** The key of the top-level setting that selects the default values. */
+    /** The key of the only setting outside a section. */
     public static final String DEFAULTS = "defaults";
 
     /** Record components that are not settings. */
     private static final Set<String> NO_SETTINGS = Set.of(
-            "name",
-            "certificates",
-            "shadowsLocal",
-            "dataDir",
-            "nodeName",
-            "variables",
-            "templates",
-            "implied",
-            "untyped",
-            "notices");
+            "name", "certificates", "dataDir", "nodeName", "variables", "templates", "implied", "untyped", "notices");
 
     public static final Settings<Configuration> ALL = new Settings<>(Configuration.class);
 
@@ -83,8 +74,8 @@ public final class Settings<R> {
         Constructor<?> constructor = Records.constructor(type);
         for (int i = 0; i < components.length; i++) {
             String name = components[i].getName();
-            boolean isInherited = name.equals(DEFAULTS) && type != Configuration.class;
-            if (!NO_SETTINGS.contains(name) && !isInherited && !List.of(given).contains(name)) {
+
+            if (!NO_SETTINGS.contains(name) && !List.of(given).contains(name)) {
                 Setting setting = Setting.of(components[i], constructor.getParameters()[i]);
                 byComponent.put(name, setting);
                 if (setting.form() != Form.GROUP) {

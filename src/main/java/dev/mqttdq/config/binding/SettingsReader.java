@@ -1,10 +1,10 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.InDataDirectory;
-import dev.mqttdq.config.value.ProcessText;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ public final class SettingsReader {
     /**
      * @param environment the environment variables, by name
      * @param environmentOfGrants the same for the listener's users and allow rules, which must keep no removed value
-     * @param sharesSessions true if instances share their subscriptions, whatever the cluster and engine settings say
+     * @param clustered true if instances share their subscriptions, whatever the cluster settings say
      */
     public SettingsReader(
             ValidationReport findings,
@@ -55,13 +55,13 @@ public final class SettingsReader {
             Function<String, @Nullable String> environmentOfGrants,
             Path dataDir,
             SiteValues site,
-            boolean sharesSessions) {
+            boolean clustered) {
         this.site = site;
         this.findings = findings;
         this.environment = environment;
         this.environmentOfGrants = environmentOfGrants;
         this.dataDir = dataDir;
-        defaults = new DerivedDefaults(findings, environment, site.siteId(), sharesSessions);
+        defaults = new DerivedDefaults(findings, environment, site, clustered);
         brokers = new BrokerReferences(findings, variables);
         grants = new AccessGrants(findings, variables);
     }
@@ -73,7 +73,8 @@ public final class SettingsReader {
                 name -> "${" + name + "}",
                 name -> "${" + name + "}",
                 Path.of(""),
-                new SiteValues(SitePlaceholders.NODE, () -> SitePlaceholders.SITE_ID),
+                new SiteValues(
+                        SitePlaceholders.NODE, () -> SitePlaceholders.SITE_ID, prefix -> BrokerSettings.COMMON_PREFIX),
                 false);
     }
 
@@ -124,7 +125,6 @@ public final class SettingsReader {
                 value = brokers.resolve(Objects.requireNonNull(value), place, path);
             }
             values.put(key, value);
-            defaults.afterReading(value);
             brokers.afterReading(place, value, values);
         });
         defaults.addComponents(values);
@@ -151,7 +151,7 @@ public final class SettingsReader {
             if (below == null) {
                 read = value(setting, item.equals("") ? null : item, key, name);
             } else {
-                read = read(below, SettingsTree.map(item), key, BrokerReferences.identityOf(name, key));
+                read = read(below, SettingsTree.map(item), key, Map.of("name", name));
             }
             items.put(name, Objects.requireNonNull(read));
         });
@@ -195,9 +195,6 @@ public final class SettingsReader {
             return;
         }
         boolean fromVariable = variables.containsKey(key);
-        if (ProcessText.isCorrupted(written.toString())) {
-            findings.warn(key + " " + ProcessText.problem());
-        }
         StrayPlaceholders.in(setting, written, fromVariable).ifPresent(phrase -> findings.warn(key + " " + phrase));
         NameAdvice.warning(setting, written).ifPresent(phrase -> findings.warn(key + " " + phrase));
         UnitWarnings.of(setting, written, parsed)

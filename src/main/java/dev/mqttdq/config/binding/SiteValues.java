@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  * by their key, so that a new setting inherits the rule.
  *
  * @param siteId called only if a value needs it
+ * @param recordedPrefix returns the default client ID prefix at the local broker; it records the argument if there is
+ *     none yet
  */
-public record SiteValues(String node, Supplier<String> siteId) {
+public record SiteValues(String node, Supplier<String> siteId, UnaryOperator<String> recordedPrefix) {
 
     private static final Pattern TOPIC = Pattern.compile("(.*[._])?(topics?|topic_filter|strip_prefix)");
     private static final Pattern IDENTITY = Pattern.compile("(.*\\.)?(clientid|\\w+_prefix|username|site)");
@@ -34,8 +37,7 @@ public record SiteValues(String node, Supplier<String> siteId) {
     }
 
     /**
-     * The written value with the placeholders replaced. If that would be wrong, a setting that earlier releases
-     * accepted with the literal text keeps it, with a warning, and any other is refused.
+     * The written value with the placeholders replaced. If that would be wrong, the setting is refused.
      *
      * @param clustered whether other instances must arrive at the same value
      */
@@ -53,7 +55,7 @@ public record SiteValues(String node, Supplier<String> siteId) {
             findings.refuse(key, text, "must not contain " + obstacle);
             return "refused";
         }
-        findings.warn(key + " is used literally: it must not contain " + obstacle);
+        findings.mistake(key, "must not contain " + obstacle);
         return written;
     }
 

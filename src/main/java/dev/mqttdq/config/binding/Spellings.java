@@ -1,6 +1,5 @@
 package dev.mqttdq.config.binding;
 
-import dev.mqttdq.config.value.Defaults;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,21 +72,18 @@ public final class Spellings {
      * added nor removed.
      */
     public static Map<String, Object> retain(
-            Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted, Defaults defaults) {
+            Settings<?> settings, Map<String, Object> present, Map<String, Object> wanted) {
         Map<String, Object> result = new LinkedHashMap<>(wanted);
         settings.byKey().forEach((key, setting) -> {
             Object before = present.get(key);
             Settings<?> item = setting.below();
             if (item != null && setting.form() == Setting.Form.ITEMS && wanted.containsKey(key)) {
                 Map<String, Object> items = new LinkedHashMap<>(SettingsTree.map(wanted.get(key)));
-                items.replaceAll((name, values) -> retain(
-                        item,
-                        SettingsTree.map(SettingsTree.map(before).get(name)),
-                        SettingsTree.map(values),
-                        defaults));
+                items.replaceAll((name, values) ->
+                        retain(item, SettingsTree.map(SettingsTree.map(before).get(name)), SettingsTree.map(values)));
                 result.put(key, items);
-            } else if (defaults == Defaults.V2 && setting.hasV2Default()) {
-                // Its annotated default does not apply, so writing or omitting that value is a change.
+            } else if (setting.hasDerivedDefault()) {
+                // Its annotated default may not apply, so writing or omitting that value is a change.
                 result.computeIfPresent(
                         key, (same, value) -> before != null && meanTheSame(setting, before, value) ? before : value);
             } else if (before != null

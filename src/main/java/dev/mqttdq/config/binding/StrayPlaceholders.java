@@ -159,7 +159,7 @@ final class StrayPlaceholders {
         if (!Objects.requireNonNull(setting.type()).takesVariables()) {
             return NO_VARIABLES;
         }
-        if (setting.byDefault().equalsIgnoreCase("${" + name + "}")) {
+        if (!isTemplate(setting) && setting.byDefault().equalsIgnoreCase("${" + name + "}")) {
             return "write " + setting.byDefault();
         }
         if (isOfRule(setting) && CERTIFICATE_NAME.matcher(name).matches()) {

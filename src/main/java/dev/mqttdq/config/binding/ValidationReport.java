@@ -32,6 +32,30 @@ public final class ValidationReport {
     private final List<Problem> problems = new ArrayList<>();
     private final List<Notice> notices = new ArrayList<>();
 
+    private final boolean toleratesMistakes;
+
+    public ValidationReport() {
+        this(false);
+    }
+
+    private ValidationReport(boolean toleratesMistakes) {
+        this.toleratesMistakes = toleratesMistakes;
+    }
+
+    /** A report for the last good configuration. It has run before, so a new rule must not stop the site. */
+    public static ValidationReport toleratingMistakes() {
+        return new ValidationReport(true);
+    }
+
+    /** Refuses a value that could be used, but that cannot be what the user meant. */
+    public void mistake(String key, String allowed) {
+        if (toleratesMistakes) {
+            warn(new Problem(key, null, allowed).toString());
+        } else {
+            refuse(key, allowed);
+        }
+    }
+
     public void refuse(String key, String allowed) {
         refuse(key, null, allowed);
     }

@@ -343,8 +343,8 @@ public final class ConfigurationWriter {
     private Optional<String> edited(String original, Map<String, Object> wanted, Configuration expected) {
         try {
             Map<String, Object> written = ConfigFileFormats.parse(name(), original);
-            Map<String, Object> tree = WrittenKeys.apply(
-                    written, Spellings.retain(Settings.OF_FILE, settingsOf(written), wanted, expected.defaults()));
+            Map<String, Object> tree =
+                    WrittenKeys.apply(written, Spellings.retain(Settings.OF_FILE, settingsOf(written), wanted));
             // The second pass restores values that the first one changed through a substitution.
             Optional<String> result = original.isBlank() || !ConfigFileFormats.mayBeHocon(name())
                     ? Optional.of(ConfigFileFormats.render(name(), tree))

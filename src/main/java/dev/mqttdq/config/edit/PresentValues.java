@@ -112,7 +112,7 @@ final class PresentValues {
     /** The wanted settings, except that those which the client sent back as it got them stay as the file has them. */
     Map<String, Object> withoutUntouched(Map<String, Object> given, Map<String, Object> wanted) {
         Map<String, Object> response = EffectiveConfiguration.of(inForce);
-        response.put("local", EffectiveConfiguration.broker(inForce, inForce.local()));
+        response.put("local", EffectiveConfiguration.local(inForce));
         Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response, new ValidationReport());
         // Setting one of these has an effect even if its value stays.
         shown.keySet().removeAll(inForce.implied());

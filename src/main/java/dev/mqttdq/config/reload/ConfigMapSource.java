@@ -1,8 +1,10 @@
 package dev.mqttdq.config.reload;
 
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The mounted ConfigMap, whose file and Spring properties form one version. */
 final class ConfigMapSource implements ConfigurationSource {
@@ -22,21 +24,25 @@ final class ConfigMapSource implements ConfigurationSource {
 
     @Override
     public Version newest() {
-        return version(versions.newest());
+        return version(versions.newest(), ValidationReport::new);
     }
 
     @Override
     public Optional<Version> lastGood() {
-        return versions.lastGood().map(this::version);
+        return versions.lastGood().map(snapshot -> version(snapshot, ValidationReport::toleratingMistakes));
     }
 
     @Override
     public Optional<Version> fallback() {
-        return Optional.of(version(versions.fallback()));
+        ConfigMapSnapshot snapshot = versions.fallback();
+        if (versions.lastGood().equals(Optional.of(snapshot))) {
+            return lastGood();
+        }
+        return Optional.of(version(snapshot, ValidationReport::new));
     }
 
-    private Version version(ConfigMapSnapshot snapshot) {
-        return new Version(loader.tree(snapshot), () -> loader.load(snapshot), () -> {
+    private Version version(ConfigMapSnapshot snapshot, Supplier<ValidationReport> findings) {
+        return new Version(loader.tree(snapshot), () -> loader.load(snapshot, findings.get()), () -> {
             versions.accepted(snapshot);
             loader.install(snapshot);
         });

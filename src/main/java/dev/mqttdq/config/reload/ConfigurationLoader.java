@@ -189,14 +189,22 @@ public final class ConfigurationLoader {
 
     /** The configuration as it would be with this tree in the file. */
     public Configuration load(Map<String, Object> tree) {
-        return load(tree, configMaps.withLastRead());
+        return load(tree, new ValidationReport());
+    }
+
+    Configuration load(Map<String, Object> tree, ValidationReport findings) {
+        return load(tree, configMaps.withLastRead(), findings);
     }
 
     /** The configuration as it would be with this version of the ConfigMap. */
     public Configuration load(ConfigMapSnapshot snapshot) {
+        return load(snapshot, new ValidationReport());
+    }
+
+    Configuration load(ConfigMapSnapshot snapshot, ValidationReport findings) {
         MutablePropertySources sources = configMaps.withLastRead();
         install(snapshot, sources);
-        return load(tree(snapshot), sources);
+        return load(tree(snapshot), sources, findings);
     }
 
     /** Makes the Spring properties of a valid version visible to the rest of the service. */
@@ -212,8 +220,7 @@ public final class ConfigurationLoader {
         }
     }
 
-    private Configuration load(Map<String, Object> tree, MutablePropertySources sources) {
-        ValidationReport findings = new ValidationReport();
+    private Configuration load(Map<String, Object> tree, MutablePropertySources sources, ValidationReport findings) {
         Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
         configMaps.check(sources);
         ServiceProperties.validate(sources, findings);
@@ -223,7 +230,7 @@ public final class ConfigurationLoader {
                 variables,
                 variables::current,
                 dataDir,
-                new SiteValues(nodeName, () -> site.siteId(findings)),
+                new SiteValues(nodeName, () -> site.siteId(findings), site::localPrefix),
                 keepSharedSessions);
         Configuration configuration = reader.read(
                 Settings.ALL,

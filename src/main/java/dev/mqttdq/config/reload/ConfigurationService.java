@@ -184,7 +184,6 @@ public final class ConfigurationService
         Configuration active = current();
         List<String> warnings = new ArrayList<>();
         nameQuestion().ifPresent(warnings::add);
-        loader.site().inheritedNameWarning().ifPresent(warnings::add);
         if (state().isRejected()) {
             warnings.add(
                     "no change in the rejected configuration is in effect, including changes to users and passwords:"

@@ -41,7 +41,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *     connection. Always 1 with {@code batch.topic} or the {@code azure-iot-hub} profile.
  * @param connectOnDemand Whether the bridge keeps one connection while idle, and opens the others only for a backlog.
  * @param bufferPoolSize Number of queue partitions; partition i uses connection i mod {@code pool_size}. Use a multiple
- *     of {@code pool_size}.
+ *     of {@code pool_size}. One partition keeps the order across topics.
  * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once.
  *     Wildcards are allowed; shared subscriptions are not.
  * @param excludeTopic Topic filter, or list of filters, to exclude from {@code filter_topic}.
@@ -76,7 +76,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when
  *     the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
  * @param topicIntervalBy {@code arrival} measures {@code topic_interval_ms} between arrival times, so that a backlog
- *     keeps one message per topic and interval. Those are sent without a pause.
+ *     keeps one message per topic and interval. {@code sending} keeps only the latest of each topic.
  * @param maxHops Drops messages that were already forwarded this many times, counted in the user property
  *     {@code mqtt-dq-hops}. Stops loops between MQTT 5 brokers. 0 disables counting.
  * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user
@@ -99,9 +99,9 @@ public record BridgeSettings(
         @Nullable String renamedFrom,
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
         @Outbound BrokerSettings remote,
-        @Outbound @DefaultValue("v4") ProtocolVersion protoVer,
-        @Quiet @Outbound @DefaultValue("false") boolean protoFallback,
-        @Outbound @DefaultValue("emqx-dq-<name>-") String clientidPrefix,
+        @Outbound @DefaultValue("v5") ProtocolVersion protoVer,
+        @Quiet @Outbound @DefaultValue("true") boolean protoFallback,
+        @Outbound @DefaultValue("mqtt-dq-<name>-") String clientidPrefix,
 
         @Outbound @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
@@ -111,17 +111,17 @@ public record BridgeSettings(
         TopicFilters filterTopic,
         @Nullable TopicFilters excludeTopic,
         @Live @Nullable TopicPrefix stripPrefix,
-        @Live TopicTemplate remoteTopic,
+        @Live @DefaultValue("${topic}") TopicTemplate remoteTopic,
 
         @Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
         Duration enqueueTimeout,
 
-        @Outbound @Auto @DefaultValue("32") @Min(1) @Max(65_535)
+        @Outbound @Auto @DefaultValue("auto") @Min(1) @Max(65_535)
         int maxInflight,
 
         @Quiet @Outbound @DefaultValue("0") @Min(0) @Max(9) int priority,
         @Outbound @DefaultValue("clean") RemoteSession remoteSession,
-        @Quiet @Outbound @DefaultValue("false") boolean connectOnDemand,
+        @Quiet @Outbound @DefaultValue("true") boolean connectOnDemand,
         @DefaultValue("false") boolean restoreRetained,
         @Live @DefaultValue("${qos}") QosRule remoteQos,
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
@@ -141,7 +141,7 @@ public record BridgeSettings(
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
 
-        @Quiet @Live @DefaultValue("sending") IntervalBy topicIntervalBy,
+        @Quiet @Live @DefaultValue("arrival") IntervalBy topicIntervalBy,
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
         @Nullable String site,
         @Quiet @Live @DefaultValue("false") boolean arrivalProperty,

@@ -59,7 +59,6 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param unsubscribeDelay How long an old filter or session stays subscribed after an edit, so that its backlog
  *     arrives. Messages are duplicated meanwhile. Use 0 if the broker keeps a backlog after UNSUBSCRIBE; {@code auto}
  *     estimates the end of the backlog. Outages and waits for the disk do not count.
- * @param shadowsLocal true for a remote with the deprecated name {@link #LOCAL}; otherwise null
  * @param certificates SHA-256 fingerprints of the pinned server certificates; null if only {@code ssl} controls
  *     verification
  */
@@ -84,9 +83,9 @@ public record BrokerSettings(
         @Quiet @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
         Duration keepalive,
 
-        @Quiet @DefaultValue(DEFAULT_PREFIX) String clientidPrefix,
+        @Quiet @DefaultValue(COMMON_PREFIX) String clientidPrefix,
 
-        @Quiet @Name("session_expiry_s") @DefaultValue("86400") @Min(0)
+        @Quiet @Name("session_expiry_s") @DefaultValue("1209600") @Min(0)
         Duration sessionExpiry,
 
         @Quiet @DefaultValue("65535") @Min(1) @Max(65_535) int receiveMaximum,
@@ -94,9 +93,9 @@ public record BrokerSettings(
         @Quiet @DefaultValue("auto") long maxPacketSize,
         @Quiet @DefaultValue("2") Qos subscribeQos,
         @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
-        @Quiet @DefaultValue("true") boolean watchDrops,
+        @Quiet @DefaultValue("false") boolean watchDrops,
         @Quiet @Auto @DefaultValue("auto") @Min(0) Duration unsubscribeDelay,
-        @Nullable Boolean shadowsLocal,
+
         @Nullable List<String> certificates) {
 
     /** The name by which bridges refer to the local broker. */
@@ -108,7 +107,8 @@ public record BrokerSettings(
     /** Marks the settings that stand for the listener. No configuration can produce it. */
     public static final ServerAddress LISTENER_ADDRESS = new ServerAddress("", 0, LISTENER);
 
-    private static final String DEFAULT_PREFIX = "mqtt-dq-";
+    /** The client ID prefix that does not depend on the site. */
+    public static final String COMMON_PREFIX = "mqtt-dq-";
 
     public BrokerSettings {
         broker = broker.withPort(ssl, access);
@@ -122,12 +122,17 @@ public record BrokerSettings(
         }
     }
 
+    /** Shorter for shared subscriptions, because mosquitto keeps giving messages to a member that never returns. */
+    public static Duration defaultSessionExpiry(boolean shared) {
+        return Duration.ofDays(shared ? 1 : 14);
+    }
+
     public boolean isListener() {
         return broker.equals(LISTENER_ADDRESS);
     }
 
     public boolean isLocal() {
-        return name.equals(LOCAL) && shadowsLocal == null;
+        return name.equals(LOCAL);
     }
 
     /** {@link #maxPacketSize} with {@code auto} resolved. */
@@ -209,8 +214,8 @@ public record BrokerSettings(
         return profile == null ? 0 : profileLimits.retainedRateOf(profile);
     }
 
-    public boolean hasDefaultClientIdPrefix() {
-        return clientidPrefix.equals(DEFAULT_PREFIX);
+    public boolean hasCommonClientIdPrefix() {
+        return clientidPrefix.equals(COMMON_PREFIX);
     }
 
     /** The MQTT version used for subscribing. */

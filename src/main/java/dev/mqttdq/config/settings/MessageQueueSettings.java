@@ -71,7 +71,7 @@ public record MessageQueueSettings(
                 message = "must not begin with $queue/ or $q/, which are reserved for consumers")
         TopicFilter topicFilter,
 
-        @Name("is_lastvalue") @DefaultValue("true") boolean lastValue,
+        @Name("is_lastvalue") @DefaultValue("false") boolean lastValue,
         @DefaultValue("message.topic") @Nullable KeyExpression keyExpression,
         @Nullable KeyExpression priorityExpression,
         @Nullable ConsumerType consumers,

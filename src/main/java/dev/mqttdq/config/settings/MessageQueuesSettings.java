@@ -1,7 +1,6 @@
 package dev.mqttdq.config.settings;
 
 import dev.mqttdq.config.value.Auto;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.message.TopicFilter;
@@ -29,7 +28,6 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param compress Whether the disk engine compresses the long backlogs and dead letters of all message queues. Files
  *     that are already compressed stay so.
  * @param declared by name, sorted
- * @param defaults the configuration's top-level setting
  * @param untyped the declared queues that are regular only by default; an existing last-value queue keeps its type
  */
 public record MessageQueuesSettings(
@@ -46,17 +44,16 @@ public record MessageQueuesSettings(
                         MessageQueueSettings>
                 declared,
 
-        Defaults defaults,
         Set<String> untyped) {
 
-    /** Creates settings with the defaults of v1. */
+    /** Creates settings with compression, in which every declared queue has a written type. */
     public MessageQueuesSettings(
             Options options,
             Listener listener,
             @Nullable String fromProperty,
             @Nullable String usernameProperty,
             Map<String, MessageQueueSettings> declared) {
-        this(options, listener, fromProperty, usernameProperty, true, declared, Defaults.V1, Set.of());
+        this(options, listener, fromProperty, usernameProperty, true, declared, Set.of());
     }
 
     /** Warnings about a valid queue that may not work as intended. */

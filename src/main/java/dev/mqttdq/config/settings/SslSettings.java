@@ -2,6 +2,8 @@ package dev.mqttdq.config.settings;
 
 import dev.mqttdq.config.value.Syntax;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -23,7 +25,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 public record SslSettings(
         @DefaultValue("false") boolean enable,
-        @DefaultValue("verify_none") Verify verify,
+        @DefaultValue("verify_peer") Verify verify,
         @Syntax(Syntax.Kind.SERVER_NAME) @Nullable String sni,
         @Nullable Path cacertfile,
         @Nullable Path certfile,
@@ -33,7 +35,7 @@ public record SslSettings(
         @Nullable String bundle) {
 
     public static final SslSettings OFF =
-            new SslSettings(false, Verify.VERIFY_NONE, null, null, null, null, null, null, null);
+            new SslSettings(false, Verify.VERIFY_PEER, null, null, null, null, null, null, null);
 
     /** How the server's certificate is verified. */
     public enum Verify {
@@ -41,6 +43,12 @@ public record SslSettings(
         VERIFY_NONE,
         /** Chain, dates and host name (DNS and IP subject alternative names). */
         VERIFY_PEER
+    }
+
+    /** Whether a setting other than {@code enable} and {@code verify} is set. */
+    public boolean hasDetails() {
+        return Stream.of(sni, cacertfile, certfile, keyfile, alpn, cacertdir, bundle)
+                .anyMatch(Objects::nonNull);
     }
 
     public boolean sniDisabled() {

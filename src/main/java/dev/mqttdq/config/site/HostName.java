@@ -47,9 +47,4 @@ public record HostName(String name, boolean resolves, boolean inContainer) {
         return UNNAMED.matcher(candidate).matches()
                 || (inContainer && OF_CONTAINER.matcher(candidate).matches());
     }
-
-    /** Whether release 0.6.0 took this machine for a container. */
-    boolean resemblesContainer() {
-        return !inContainer && OF_CONTAINER.matcher(name).matches();
-    }
 }

@@ -62,13 +62,13 @@ final class SiteId {
                 value = content.group(1);
             } else if (NEWER.matcher(stored).lookingAt()) {
                 findings.refuse(
-                        "defaults", "a newer version of mqtt-dq wrote " + file + "; upgrade again or restore a backup");
+                        "data-dir", "a newer version of mqtt-dq wrote " + file + "; upgrade again or restore a backup");
                 return value;
             } else if (stores) {
                 write(value);
             }
         } catch (IOException e) {
-            findings.warn("defaults: cannot use " + file + " (" + e
+            findings.warn("data-dir: cannot use " + file + " (" + e
                     + "), so the client IDs change at the next start; fix the data directory or set clientid_prefix");
         }
         id = value;

@@ -3,19 +3,19 @@ package dev.mqttdq.config.site;
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.NameChange.Answer;
 import dev.mqttdq.config.binding.ValidationReport;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.file.JsonStateFile;
-import dev.mqttdq.message.Printable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Resolves the node name and the site ID. The name is the configured one, or else the host name, except that a
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SiteIdentity {
 
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
     private static final List<String> SESSION_FILES = List.of("local-sessions.properties", "queue-sessions.properties");
     private static final Pattern COMMON_NAME = Pattern.compile(
             "(?i)(localhost|raspberrypi|ubuntu|debian|fedora|alpine|openwrt|beaglebone|gateway|mqtt-dq(-\\d+)?)(\\.local(domain)?)?");
@@ -36,7 +36,6 @@ public final class SiteIdentity {
     private final SiteId id;
     private final Use use;
     private final Supplier<HostName> hostName;
-    private final boolean inheritsName;
     private Stored state;
 
     /** How the data directory is used. */
@@ -51,12 +50,14 @@ public final class SiteIdentity {
     /**
      * @param host the host name for which {@code name} was chosen; null if it was configured
      * @param idOwner the node to which the stored site ID belongs; null if release 0.5.0 may have shared it
+     * @param localPrefix the default client ID prefix at the local broker; null until a configuration needs it
      */
     private record Stored(
             String name,
             @Nullable String host,
             @Nullable String idOwner,
-            @Nullable NameChange change) {
+            @Nullable NameChange change,
+            @Nullable String localPrefix) {
         Stored {
             Objects.requireNonNull(name);
         }
@@ -67,18 +68,23 @@ public final class SiteIdentity {
         this.dataDir = dataDir;
         this.use = use;
         this.hostName = hostName;
-        file = new JsonStateFile<>(dataDir.resolve("site.json"), VERSION, Stored.class);
+        file = new JsonStateFile<>(dataDir.resolve("site.json"), VERSION, Stored.class, SiteIdentity::upgrade);
         id = new SiteId(dataDir, use != Use.COMMAND);
         Stored last = use == Use.SHARED_STORAGE || !Files.isReadable(dataDir)
                 ? null
                 : file.read().orElse(null);
         if (configured != null) {
             state = next(last, configured, null);
-            inheritsName = false;
         } else {
             HostName host = hostName.get();
             state = next(last, nameFor(host, last), host.name());
-            inheritsName = host.resemblesContainer() && !state.name().equals(host.name());
+        }
+    }
+
+    /** Every release that wrote version 1 used the common prefix. */
+    private static void upgrade(ObjectNode content) {
+        if (content.path("version").asInt(0) == 1) {
+            content.put("localPrefix", BrokerSettings.COMMON_PREFIX);
         }
     }
 
@@ -86,8 +92,7 @@ public final class SiteIdentity {
         if (last != null) {
             return host.name().equals(last.host()) || host.isGenerated(host.name()) ? last.name() : host.name();
         }
-        boolean isUpgrade = hasSessions() || Files.exists(dataDir.resolve("mqttdq.mark"));
-        if (isUpgrade && !host.resolves()) {
+        if (hasData() && !host.resolves()) {
             return HostName.UNKNOWN;
         }
         // An upgrade re-creates a container, so only release 0.5.0's record of the first name can keep its topics.
@@ -97,7 +102,8 @@ public final class SiteIdentity {
     }
 
     private Stored next(@Nullable Stored last, String name, @Nullable String host) {
-        Stored unchanged = new Stored(name, host, name, null);
+        String prefix = recordedPrefix(last);
+        Stored unchanged = new Stored(name, host, name, null, prefix);
         if (use == Use.SHARED_STORAGE || !(id.exists() || hasSessions())) {
             return unchanged;
         }
@@ -105,17 +111,30 @@ public final class SiteIdentity {
             return id.firstNode()
                     .filter(first ->
                             !first.equals(name.strip()) && !hostName.get().isGenerated(first))
-                    .map(first -> new Stored(name, host, null, new NameChange(first, Answer.PENDING, true)))
+                    .map(first -> new Stored(name, host, null, new NameChange(first, Answer.PENDING, true), prefix))
                     .orElse(unchanged);
         }
         if (last.name().equals(name)) {
-            return new Stored(name, host, last.idOwner(), last.change());
+            return new Stored(name, host, last.idOwner(), last.change(), prefix);
         }
         return new Stored(
                 name,
                 host,
                 Objects.requireNonNullElse(last.idOwner(), last.name()),
-                new NameChange(last.name(), Answer.PENDING, false));
+                new NameChange(last.name(), Answer.PENDING, false),
+                prefix);
+    }
+
+    /** Data without a site file is older than that file, so its sessions have the common prefix. */
+    private @Nullable String recordedPrefix(@Nullable Stored last) {
+        if (last != null) {
+            return last.localPrefix();
+        }
+        return hasData() ? BrokerSettings.COMMON_PREFIX : null;
+    }
+
+    private boolean hasData() {
+        return hasSessions() || Files.exists(dataDir.resolve("mqttdq.mark"));
     }
 
     private boolean hasSessions() {
@@ -126,14 +145,14 @@ public final class SiteIdentity {
         return state.name();
     }
 
-    /** Present if release 0.6.0 gave this machine the name of another. The name stays, because the sessions use it. */
-    public synchronized Optional<String> inheritedNameWarning() {
-        return inheritsName
-                ? Optional.of(
-                        "the node name '" + Printable.of(name())
-                                + "' comes from the data directory, not from this host, so"
-                                + " clones share it and their client IDs; set MQTT_DQ_NODE_NAME to a name that only this site has")
-                : Optional.empty();
+    /** The recorded default prefix of client IDs at the local broker. A new data directory records the proposed one. */
+    public synchronized String localPrefix(String proposed) {
+        String recorded = state.localPrefix();
+        if (recorded != null) {
+            return recorded;
+        }
+        state = new Stored(state.name(), state.host(), state.idOwner(), state.change(), proposed);
+        return proposed;
     }
 
     /** Whether other sites probably have this name too. */
@@ -170,7 +189,8 @@ public final class SiteIdentity {
         if (answer == Answer.COPIED && id.exists() && !name().equals(state.idOwner())) {
             id.write(derivedFrom(id.get(new ValidationReport())));
         }
-        Stored answered = new Stored(name(), state.host(), name(), new NameChange(change.formerName(), answer, false));
+        Stored answered = new Stored(
+                name(), state.host(), name(), new NameChange(change.formerName(), answer, false), state.localPrefix());
         if (!file.write(answered)) {
             throw new IOException("cannot write site.json in " + dataDir);
         }

@@ -4,9 +4,6 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -48,12 +45,10 @@ public record ConfigFile(Path path) {
     /** The whole file, in UTF-8. */
     public String read() {
         try {
-            ByteBuffer bytes = ByteBuffer.wrap(RegularFile.read(path));
-            String text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
-            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+            return RegularFile.text(path);
         } catch (NoSuchFileException e) {
             throw refusal("must name a file that exists");
-        } catch (CharacterCodingException e) {
+        } catch (RegularFile.NotUtf8Exception e) {
             throw refusal("must name a file in UTF-8");
         } catch (IOException e) {
             throw refusal("must name a file that can be read");

@@ -2,6 +2,7 @@ package dev.mqttdq.config.source;
 
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.RegularFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ public record ConfigMapSnapshot(@Nullable String config, String application) {
         if (config == null) {
             throw invalid("ConfigMap", "must exist and contain the key " + key);
         }
-        return ConfigFileFormats.parse(key, config.replaceFirst("^\uFEFF", ""));
+        return ConfigFileFormats.parse(key, RegularFile.withoutByteOrderMark(config));
     }
 
     /** @throws InvalidConfigurationException on a syntax error */

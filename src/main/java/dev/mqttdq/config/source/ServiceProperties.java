@@ -99,6 +99,21 @@ public record ServiceProperties(
                 .orElse("user");
     }
 
+    /** Whether other instances may call this one. For code that runs before the configuration is loaded. */
+    public static boolean hasPeers(ConfigurableEnvironment environment) {
+        return usesKafka(environment) || early(environment, "cluster.enabled").matches("(?i)true|on|yes");
+    }
+
+    public static boolean usesKafka(ConfigurableEnvironment environment) {
+        return early(environment, "engine.type").equalsIgnoreCase("kafka");
+    }
+
+    private static String early(ConfigurableEnvironment environment, String key) {
+        return Binder.get(environment)
+                .bind(SpringSettings.PREFIX + "." + key, String.class)
+                .orElse("");
+    }
+
     /** Runs at every reload too, so that a mistake shows before the next restart. */
     public static void validate(PropertySources sources, ValidationReport findings) {
         Viewer viewer = bind(sources, findings).viewer();

@@ -90,18 +90,16 @@ public final class SpringSettings {
                 } else if (OTHERS.stream().map(NearestName::uniform).noneMatch(section::equals)) {
                     SettingsTree.insert(tree, path.subList(1, path.size()), plain(source.getProperty(property)));
                 } else if (path.size() > 2) {
-                    warnIfUnknown(String.join(".", path.subList(1, path.size())), findings);
+                    refuseIfUnknown(String.join(".", path.subList(1, path.size())), findings);
                 }
             }
         }
         return tree;
     }
 
-    /** Warns about an unknown key. Earlier releases accepted such keys, so rejecting one would break an upgrade. */
-    private static void warnIfUnknown(String key, ValidationReport findings) {
+    private static void refuseIfUnknown(String key, ValidationReport findings) {
         if (SERVICE_KEYS.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(key)::equals)) {
-            findings.warn(
-                    PREFIX + "." + Printable.of(key) + " is ignored: " + ValidationReport.unknown(key, SERVICE_KEYS));
+            findings.mistake(PREFIX + "." + Printable.of(key), ValidationReport.unknown(key, SERVICE_KEYS));
         }
     }
 

@@ -14,7 +14,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -61,9 +60,20 @@ public final class ConfigurationRules {
         ListenerRules.check(configuration, findings);
         CapacityRules.check(configuration, MemoryBudget.OF_PROCESS, findings);
         if (configuration.remotes().containsKey(BrokerSettings.LOCAL)) {
-            findings.warn(
-                    "remotes.local: this name is deprecated, because it also means the local broker. 'remote = local' selects"
-                            + " this remote; rename it to forward to the local broker");
+            findings.refuse(
+                    "remotes.local",
+                    "must have another name, because 'local' means the local broker; rename it, also in its bridges");
+        }
+        if (!configuration.defaults().equalsIgnoreCase(Configuration.DEFAULTS)) {
+            findings.mistake(
+                    "defaults",
+                    "must be removed: there is one set of defaults. Write the single values that you need; docs/migration/from-emqx.md lists those of v1");
+        }
+        if (configuration.cluster().enabled()
+                && !configuration.engine().isShared()
+                && configuration.cluster().secret().isEmpty()) {
+            findings.refuse(
+                    "cluster.secret", "is required if cluster.enabled is true; set the same secret on all instances");
         }
     }
 
@@ -221,25 +231,26 @@ public final class ConfigurationRules {
         if (source.isListener()) {
             return;
         }
-        if (configuration.cluster().enabled()
-                && !source.isLocal()
-                && source.hasDefaultClientIdPrefix()
-                && bridge.site() == null) {
-            findings.warn(source.key()
-                    + ".clientid_prefix is the default: sites with the same prefix and cluster.share_group split the messages of "
-                    + path + " between them; give each site its own prefix");
-        }
-        if (configuration.defaults() == Defaults.V2
-                && configuration.engine().isShared()
-                && !configuration.cluster().enabled()
-                && !source.isLocal()
-                && source.link().clientid() == null
-                && source.hasDefaultClientIdPrefix()) {
-            findings.warn(
-                    source.key()
-                            + ".clientid_prefix is the same at every site, because Kafka instances share no site ID; give each site its own prefix");
+        if (!source.isLocal() && source.link().clientid() == null && source.hasCommonClientIdPrefix()) {
+            checkCommonPrefix(bridge, path);
         }
         checkReceiving(source);
+    }
+
+    /** Several instances share no site ID, so their default prefix is the same at every site. */
+    private void checkCommonPrefix(BridgeSettings bridge, String path) {
+        String key = bridge.source().key() + ".clientid_prefix";
+        if (configuration.cluster().enabled()) {
+            if (bridge.site() == null) {
+                findings.warn(key
+                        + " is the default: sites with the same prefix and cluster.share_group split the messages of "
+                        + path + " between them; give each site its own prefix");
+            }
+        } else if (configuration.engine().isShared()) {
+            findings.warn(
+                    key
+                            + " is the same at every site, because Kafka instances share no site ID; give each site its own prefix");
+        }
     }
 
     private void checkFilters(BridgeSettings bridge, String path) {

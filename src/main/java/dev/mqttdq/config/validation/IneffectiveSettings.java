@@ -8,7 +8,6 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
@@ -127,18 +126,17 @@ final class IneffectiveSettings {
                     "a broker that publishes $SYS topics, which its profile rules out"));
 
     private final Set<String> implied;
-    private final Defaults defaults;
+
     private final ValidationReport findings;
 
-    private IneffectiveSettings(Set<String> implied, Defaults defaults, ValidationReport findings) {
-        this.defaults = defaults;
+    private IneffectiveSettings(Set<String> implied, ValidationReport findings) {
+
         this.implied = implied;
         this.findings = findings;
     }
 
     static void warn(Configuration configuration, ValidationReport findings) {
-        IneffectiveSettings check =
-                new IneffectiveSettings(configuration.implied(), configuration.defaults(), findings);
+        IneffectiveSettings check = new IneffectiveSettings(configuration.implied(), findings);
         check.apply(TOP_LEVEL, Settings.ALL, configuration, "");
         for (BridgeSettings bridge : configuration.bridges().values()) {
             String path = "bridges." + bridge.name() + ".";
@@ -157,7 +155,7 @@ final class IneffectiveSettings {
     }
 
     static void warn(MessageQueueSettings queue, ValidationReport findings) {
-        new IneffectiveSettings(Set.of(), Defaults.V1, findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
+        new IneffectiveSettings(Set.of(), findings).apply(OF_QUEUE, Settings.QUEUE, queue, "");
     }
 
     private static boolean forwardsCanary(Configuration all) {
@@ -275,8 +273,7 @@ final class IneffectiveSettings {
                         .filter(setting -> rule.keys.matcher(setting.key()).matches()
                                 && setting.form() == Setting.Form.VALUE
                                 && !implied.contains(path + setting.key())
-                                && (setting.differsFromDefault(record)
-                                        || (defaults == Defaults.V2 && setting.hasV2Default())))
+                                && (setting.differsFromDefault(record) || setting.hasDerivedDefault()))
                         .forEach(setting ->
                                 findings.warn(path + setting.key() + " has no effect without " + rule.requirement));
             }

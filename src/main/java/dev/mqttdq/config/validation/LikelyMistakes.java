@@ -8,12 +8,10 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.SslSettings;
-import dev.mqttdq.config.value.Defaults;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.TopicFilter;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -22,7 +20,6 @@ import java.util.regex.Pattern;
 public final class LikelyMistakes {
 
     private static final Set<Integer> TLS_PORTS = Set.of(443, 8883);
-    private static final Duration DEFAULT_KEEPALIVE = Duration.ofSeconds(60);
     private static final String PADDED = " starts or ends with a space, which is part of the topic; remove it";
     private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
     private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
@@ -35,14 +32,13 @@ public final class LikelyMistakes {
 
         for (BrokerSettings broker : configuration.brokers()) {
             SslSettings ssl = broker.ssl();
-            if (!ssl.enable() && !ssl.equals(SslSettings.OFF)) {
+            if (!ssl.enable() && ssl.hasDetails()) {
                 findings.warn(
                         broker.key()
                                 + ".ssl.enable is false, so the other ssl settings are ignored and the connection is not encrypted");
             } else if (!ssl.enable() && TLS_PORTS.contains(broker.broker().port())) {
-                findings.warn(
-                        broker.key()
-                                + ".server has a port that normally uses TLS, but ssl.enable is false; set ssl { enable = true, verify = verify_peer }");
+                findings.warn(broker.key()
+                        + ".server has a port that normally uses TLS, but ssl.enable is false; set ssl.enable = true");
             }
         }
         for (BridgeSettings bridge : configuration.bridges().values()) {
@@ -57,9 +53,7 @@ public final class LikelyMistakes {
             warnOfFilters(path + ".filter_topic", bridge.filterTopic().all(), findings);
             warnOfFilters(path + ".exclude_topic", bridge.excluded().all(), findings);
             warnOfRemoteTopic(path + ".remote_topic", bridge, findings);
-            if (configuration.defaults() == Defaults.V1) {
-                warnOfSettingsOnRemote(configuration, bridge, findings);
-            }
+            warnOfOldProtocol(configuration, bridge, findings);
         }
         String address = configuration.queues().listener().address();
         if (address != null && address.matches("([^:]*|\\[.*]):\\d+")) {
@@ -159,29 +153,24 @@ public final class LikelyMistakes {
         }
     }
 
-    /** Three settings exist on both a remote and a bridge. Only the bridge's apply to publishing. */
-    private static void warnOfSettingsOnRemote(
+    /** Before MQTT 5, a broker acknowledges a message that it has denied. Only a receipt reveals that. */
+    private static void warnOfOldProtocol(
             Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
-        BrokerSettings remote = bridge.remote();
-        boolean usesItsOwn = remote.isLocal()
-                || remote.link().clientid() != null
-                || configuration.notifying().at().contains(remote.name())
-                || configuration.bridges().values().stream()
-                        .anyMatch(other -> other.source().key().equals(remote.key()));
-        if (usesItsOwn) {
+        Profile profile = bridge.remote().profile();
+        boolean hasNoChoice = profile != null && profile.isBeforeV5();
+        if (bridge.protoVer() == ProtocolVersion.V5
+                || hasNoChoice
+                || bridge.batch().receipts()) {
             return;
         }
-        List<String> ignored = new ArrayList<>();
-        if (remote.protocol() == BrokerSettings.SourceProtocol.V5 && bridge.protoVer() == ProtocolVersion.V4) {
-            ignored.add("proto_ver");
+        String key = "bridges." + bridge.name() + ".proto_ver";
+        if (configuration.implied().contains(key)) {
+            key = bridge.remote().key() + ".proto_ver";
         }
-        if (!remote.keepalive().equals(DEFAULT_KEEPALIVE) && bridge.keepalive().equals(DEFAULT_KEEPALIVE)) {
-            ignored.add("keepalive_s");
+        if (!findings.warnsOf(key)) {
+            findings.warn(
+                    key + " is " + bridge.protoVer().label()
+                            + ", so a message that the broker denies can be lost and still count as published; remove the setting to use MQTT 5 where the broker has it");
         }
-        if (!remote.hasDefaultClientIdPrefix() && bridge.clientidPrefix().equals("emqx-dq-" + bridge.name() + "-")) {
-            ignored.add("clientid_prefix");
-        }
-        ignored.forEach(setting -> findings.warn("%s.%s has no effect on publishing; set bridges.%s.%2$s"
-                .formatted(remote.key(), setting, bridge.name())));
     }
 }

@@ -98,11 +98,6 @@ final class ProfileRules {
             return;
         }
         String why = "EMQX 6.2 acknowledges and discards QoS 2 messages that are resent in a resumed session";
-        if (bridge.remote().profile() == Profile.EMQX) {
-            findings.refuse(path + ".remote_session", "persistent", "must be clean: " + why);
-        } else {
-            // Earlier releases accept this combination.
-            findings.warn(path + ".remote_session is persistent: " + why + "; set it to clean");
-        }
+        findings.mistake(path + ".remote_session", "must be clean: " + why);
     }
 }

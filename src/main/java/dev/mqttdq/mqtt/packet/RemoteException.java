@@ -92,6 +92,9 @@ public class RemoteException extends RuntimeException {
         if (code == ReasonCodes.BANNED) {
             kind = Kind.BANNED;
         }
+        if (ReasonCodes.isInvalidClientId(code)) {
+            cause += "; allow this client ID at the broker, or set clientid_prefix to a prefix that it allows";
+        }
         return new RemoteException(Reason.REASON_CODE, 0, "connection refused with " + cause, kind);
     }
 

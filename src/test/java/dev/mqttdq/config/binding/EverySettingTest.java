@@ -296,7 +296,7 @@ class EverySettingTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            proto_fallback = true | ''                        | proto_ver = v5              | ''
+            proto_fallback = true, proto_ver = v4 | ''        | proto_ver = v5              | ''
             ''                    | path = "/x"               | ''                          | transport = ws
             ''                    | primary_retry_s = 5       | ''                          | fallback_servers = ["b:1"]
             ''                    | subscribe_qos = 1         | source = r, remote = local  | ''

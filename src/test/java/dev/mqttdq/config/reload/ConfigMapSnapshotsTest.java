@@ -171,7 +171,7 @@ class ConfigMapSnapshotsTest {
                 "bridges.conf",
                 "bridges {}",
                 "application.yaml",
-                "mqtt-dq.cluster: {enabled: true, peers: [\"a:1\", \"b:1\"]}"));
+                "mqtt-dq.cluster: {enabled: true, secret: s, peers: [\"a:1\", \"b:1\"]}"));
         ConfigurationLoader loader = loader();
         try (ConfigurationService service = start(loader)) {
             service.holdClusterMode(true);

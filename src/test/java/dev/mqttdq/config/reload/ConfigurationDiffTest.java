@@ -21,7 +21,7 @@ class ConfigurationDiffTest {
 
     @Test
     void spellingOrderAndWrittenDefaultsAreNoDifference() {
-        assertThat(between("", "maxInflight = \"32\", queue { sync = always }, queueSegBytes = 104857600")
+        assertThat(between("", "maxPublishRetries = \"-1\", queue { sync = always }, queueSegBytes = 104857600")
                         .isEmpty())
                 .isTrue();
     }
@@ -118,6 +118,7 @@ class ConfigurationDiffTest {
                         remotes.r.server = h
                         """)
                 .property("mqtt-dq.cluster.enabled", "true")
+                .property("mqtt-dq.cluster.secret", "s")
                 .property("mqtt-dq.cluster.share_group", "g")
                 .configuration();
 
@@ -133,6 +134,7 @@ class ConfigurationDiffTest {
                         remotes.r.server = h
                         """)
                 .property("mqtt-dq.cluster.enabled", "true")
+                .property("mqtt-dq.cluster.secret", "s")
                 .property("mqtt-dq.cluster." + key, value)
                 .configuration();
     }

@@ -197,7 +197,7 @@ class ConfigurationWriterTest {
             remote = r
             remote_topic = up  // agreed with the cloud team
             filter_topic = "z/#"
-            pool_size = 4  # the default, on purpose
+            max_hops = 0  # the default, on purpose
             queue.max_age = 7 days
             max_inflight = 10
           }
@@ -211,13 +211,13 @@ class ConfigurationWriterTest {
          "remotes": {"r": {"server": "h:1883", "username": "u", "password": "******"}},
          "bridges": {
            "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
-           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "keepalive_s": 60, "queue": {"max_age": 604800000}}}}
+           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "ack_timeout_s": 30, "queue": {"max_age": 604800000}}}}
         """, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file)
                 .content()
                 .startsWith(text.substring(0, text.indexOf("10")) + "20\n")
-                .doesNotContain("old", "keepalive_s");
+                .doesNotContain("old", "ack_timeout_s");
         assertThat(fixture.service.current().bridges()).containsOnlyKeys("a", "z");
     }
 
@@ -514,7 +514,7 @@ class ConfigurationWriterTest {
                         fixture.writer.write("bridges.b { pool_size = 0, x = 1 }", Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
-                        refused -> assertThat(refused.problems()).hasSize(5));
+                        refused -> assertThat(refused.problems()).hasSize(4));
         assertThatThrownBy(() -> fixture.writer.preview("{", Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class);
         assertThat(fixture.file).content().isEqualTo(PRESENT);

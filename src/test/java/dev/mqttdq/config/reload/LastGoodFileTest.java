@@ -192,7 +192,8 @@ class LastGoodFileTest {
 
     @Test
     void withKafkaTheCopyNeedsAnExistingDataDirectory() throws IOException {
-        String good = GOOD.replace("${node}", "site");
+        // The default prefix would need a site ID.
+        String good = GOOD.replace("${node}", "site") + "\nbridges.b.clientid_prefix = site-";
         sources.property("mqtt-dq.engine.type", "kafka")
                 .property("mqtt-dq.engine.kafka.bootstrap_servers", "localhost:9092")
                 .property("mqtt-dq.cluster.secret", "0123456789abcdef0123456789abcdef");

@@ -51,6 +51,34 @@ class SiteIdentityTest {
     }
 
     @Test
+    void theFirstLocalPrefixOutlastsARestartAndARename() {
+        SiteIdentity first = start("ship-4");
+        id(first);
+        assertThat(first.localPrefix("dq-1-")).isEqualTo("dq-1-");
+        first.save();
+
+        assertThat(start("ship-4").localPrefix("mqtt-dq-")).isEqualTo("dq-1-");
+        assertThat(start("ship-5").localPrefix("dq-2-")).isEqualTo("dq-1-");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"site-1.json, mqtt-dq-", "site-2.json, dq-0a1b2c3d-"})
+    void everyVersionOfTheSiteFileKeepsItsSessions(String fixture, String prefix) throws IOException {
+        Files.copy(Path.of("src/test/upgrade", fixture), data.resolve("site.json"));
+
+        assertThat(start(null, "gateway", true).name()).isEqualTo("ship-4");
+        assertThat(start(null, "gateway", true).localPrefix("dq-2-")).isEqualTo(prefix);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mqttdq.mark", "local-sessions.properties"})
+    void dataWithoutASiteFileKeepsTheCommonPrefix(String file) throws IOException {
+        Files.createFile(data.resolve(file));
+
+        assertThat(start("ship-4").localPrefix("dq-1-")).isEqualTo("mqtt-dq-");
+    }
+
+    @Test
     void aCloneThatIsNamedAfterItsMacAddressIsAnotherSite() {
         inContainer = false;
         String id = id(start(null, "b827eb000001", true));
@@ -60,13 +88,12 @@ class SiteIdentityTest {
         assertThat(clone.name()).isEqualTo("b827eb000002");
         assertThat(clone.change()).isEqualTo(new NameChange("b827eb000001", Answer.PENDING, false));
         assertThat(id(clone)).isNotEqualTo(id);
-        assertThat(clone.inheritedNameWarning()).isEmpty();
     }
 
     @Test
-    void aCloneThatWasTakenForAContainerKeepsItsSessionsAndWarns() {
+    void aCloneThatWasTakenForAContainerKeepsItsSessions() {
         String id = id(start(null, "b827eb000001", true));
-        assertThat(start(null, "b827eb000002", true).inheritedNameWarning()).isEmpty();
+        start(null, "b827eb000002", true);
         inContainer = false;
 
         SiteIdentity upgraded = start(null, "b827eb000002", true);
@@ -74,7 +101,6 @@ class SiteIdentityTest {
         assertThat(upgraded.name()).isEqualTo("b827eb000001");
         assertThat(upgraded.change()).isNull();
         assertThat(id(upgraded)).isEqualTo(id);
-        assertThat(upgraded.inheritedNameWarning()).get().asString().contains("MQTT_DQ_NODE_NAME");
     }
 
     @Test

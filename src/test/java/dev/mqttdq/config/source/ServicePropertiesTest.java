@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
-import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,13 +64,13 @@ class ServicePropertiesTest {
     }
 
     @Test
-    void warnsOfMisspelledKeys() {
-        assertThat(load(Map.of("mqtt-dq.viewer.pasword", "s3cret", "mqtt-dq.kubernetes.drain-timout", "5s"))
-                        .notices())
-                .extracting(Notice::text)
-                .containsExactlyInAnyOrder(
-                        "mqtt-dq.viewer.pasword is ignored: unknown key, the nearest known one is 'viewer.password'",
-                        "mqtt-dq.kubernetes.drain-timout is ignored: unknown key, the nearest known one is 'kubernetes.drain-timeout'");
+    void refusesMisspelledKeys() {
+        assertThatThrownBy(
+                        () -> load(Map.of("mqtt-dq.viewer.pasword", "s3cret", "mqtt-dq.kubernetes.drain-timout", "5s")))
+                .hasMessageContainingAll(
+                        "mqtt-dq.viewer.pasword: unknown key, the nearest known one is 'viewer.password'",
+                        "mqtt-dq.kubernetes.drain-timout: unknown key, the nearest known one is 'kubernetes.drain-timeout'")
+                .hasMessageNotContaining("s3cret");
     }
 
     @Test

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ListenerRulesTest {
 
     private static final String SITE = """
-            defaults = v2
             remotes.cloud.server = "127.0.0.1:18830"
             bridges.up { source = listener, remote = cloud, filter_topic = "d/#", remote_topic = "${topic}" }
             """;

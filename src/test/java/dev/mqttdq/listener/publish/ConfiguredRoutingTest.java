@@ -27,7 +27,6 @@ import org.springframework.core.env.AbstractEnvironment;
 class ConfiguredRoutingTest {
 
     private static final String SITE = """
-            defaults = v2
             remotes.cloud.server = "cloud:1883"
             bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
             """;
@@ -46,7 +45,7 @@ class ConfiguredRoutingTest {
     }
 
     private void load(String more) {
-        configuration = ConfigurationLoader.ofService(new AbstractEnvironment() {}, name -> null)
+        configuration = new ConfigurationLoader(new AbstractEnvironment() {}, name -> null)
                 .load(ConfigFileFormats.parse("site.conf", SITE + more));
     }
 

@@ -48,7 +48,6 @@ class PeerListenerEndpointTest {
                         2,
                         false,
                         Duration.ZERO,
-                        null,
                         List.of("ab")));
     }
 }

@@ -11,7 +11,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.validation.MessageQueueReader;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -150,7 +149,7 @@ class QueueRegistryTest {
 
         refusal(() -> registry.update(queue("a", "u")), Kind.BAD_REQUEST)
                 .hasMessage("Topic filter is not allowed to be updated");
-        refusal(() -> registry.update(queue("a", "t", "is_lastvalue", false)), Kind.BAD_REQUEST)
+        refusal(() -> registry.update(queue("a", "t", "is_lastvalue", true)), Kind.BAD_REQUEST)
                 .hasMessage("LastValue flag is not allowed to be updated");
         refusal(() -> registry.update(queue("b", "t")), Kind.NOT_FOUND);
         refusal(() -> registry.delete("b"), Kind.NOT_FOUND).hasMessage("Message queue not found");
@@ -188,7 +187,7 @@ class QueueRegistryTest {
                 configured(DEFAULTS, queue("a", "t", "is_lastvalue", false, "max_deliveries", 3));
 
         QueueRegistry switched = open(new MessageQueuesSettings(
-                DEFAULTS, regular.listener(), null, null, true, regular.declared(), Defaults.V2, Set.of("a")));
+                DEFAULTS, regular.listener(), null, null, true, regular.declared(), Set.of("a")));
 
         assertThat(switched.all())
                 .containsExactly(
@@ -339,14 +338,14 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         Registries.create(open(), queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 1", "\"version\" : 5"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 4", "\"version\" : 5"));
 
         assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 5", "registry.json");
         assertThat(file()).content().contains("\"version\" : 5");
     }
 
     @Test
-    void version3HoldsGroupsAndIsWrittenOnlyForItsSettings() throws Exception {
+    void version3HoldsGroups() throws Exception {
         Files.createDirectories(file().getParent());
         Files.copy(Path.of("src/test/upgrade/queue-registry-3.json"), file());
         QueueRegistry registry = open();
@@ -358,14 +357,11 @@ class QueueRegistryTest {
         assertThat(jobs.unsubscribeGrace()).hasSeconds(30);
 
         Registries.create(registry, queue("a", "t"));
-        registry.delete("commands");
-        assertThat(file()).content().contains("\"version\" : 3");
-        registry.delete("jobs");
-        assertThat(file()).content().contains("\"version\" : 1").doesNotContain("group", "when_full", "grace");
+        assertThat(open().all()).isEqualTo(registry.all());
     }
 
     @Test
-    void version4HoldsConsumersAndOutcomesAndIsWrittenOnlyForThem() throws Exception {
+    void version4HoldsConsumersAndOutcomes() throws Exception {
         Files.copy(Path.of("src/test/upgrade/queue-registry-4.json"), file());
         QueueRegistry registry = open();
         MessageQueueSettings commands = registry.find("commands").orElseThrow().settings();
@@ -375,21 +371,17 @@ class QueueRegistryTest {
         Registries.create(registry, queue("a", "t"));
         assertThat(file()).content().contains("\"version\" : 4");
         assertThat(open().find("commands").orElseThrow().settings()).isEqualTo(commands);
-        registry.delete("commands");
-        assertThat(file()).content().contains("\"version\" : 1").doesNotContain("consumers", "outcome");
     }
 
     @Test
-    void version2HoldsSourcesAndIsWrittenOnlyForThem() throws Exception {
+    void version2HoldsSources() throws Exception {
         Files.createDirectories(file().getParent());
         Files.copy(Path.of("src/test/upgrade/queue-registry-2.json"), file());
         QueueRegistry registry = open();
         assertThat(registry.find("direct").orElseThrow().settings().source()).isEqualTo("listener");
 
         Registries.create(registry, queue("a", "t"));
-        assertThat(file()).content().contains("\"version\" : 2");
-        registry.delete("direct");
-        assertThat(file()).content().contains("\"version\" : 1");
+        assertThat(open().all()).isEqualTo(registry.all());
     }
 
     @Test
@@ -456,9 +448,11 @@ class QueueRegistryTest {
         assertThat(sizes).hasSize(2);
         assertThat(open().all()).hasSize(460).isEqualTo(registry.all());
 
-        registry.compact();
+        RegistryFile stored = new RegistryFile(new DiskCatalog(directory), "registry.json");
+        stored.read(configured(DEFAULTS), null);
+        stored.mergeAdditions();
         assertThat(additions()).doesNotExist();
-        assertThat(file()).content().contains("\"version\" : 1");
+        assertThat(file()).content().contains("\"version\" : 4");
         assertThat(open().all()).isEqualTo(registry.all());
     }
 

@@ -70,17 +70,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
         Duration expiry = connack.features().sessionExpiry();
         if (expiry != null && expiry.compareTo(source.sessionExpiry()) < 0) {
-            warnings()
-                    .raise(
-                            WarningKind.SESSION_EXPIRY_REDUCED,
-                            String.format(
-                                    Locale.ROOT,
-                                    "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages",
-                                    source.displayName(),
-                                    source.sessionExpiry().toSeconds(),
-                                    expiry.toSeconds()),
-                            "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
-                                    .formatted(source.key()));
+            expiryReduced(expiry);
         } else {
             warnings().clear(WarningKind.SESSION_EXPIRY_REDUCED);
         }
@@ -95,6 +85,22 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                             "If you need them, use an MQTT 5 broker and %s.proto_ver = auto or v5"
                                     .formatted(source.key()));
         }
+    }
+
+    /** Nobody asked for the default, so its reduction does not degrade the status. */
+    private void expiryReduced(Duration granted) {
+        BrokerSettings source = subscription.source();
+        Warning reduced = WarningKind.SESSION_EXPIRY_REDUCED.with(
+                String.format(
+                        Locale.ROOT,
+                        "%s reduced the session expiry from %d s to %d s, so a longer outage loses messages",
+                        source.displayName(),
+                        source.sessionExpiry().toSeconds(),
+                        granted.toSeconds()),
+                "Raise the broker's session expiry limit, or accept it by lowering %s.session_expiry_s"
+                        .formatted(source.key()));
+        Duration byDefault = BrokerSettings.defaultSessionExpiry(subscription.shareGroup() != null);
+        warnings().raise(source.sessionExpiry().equals(byDefault) ? reduced.asNotice() : reduced);
     }
 
     /** @param granted the lowest QoS granted for any filter */

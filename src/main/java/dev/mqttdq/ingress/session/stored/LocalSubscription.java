@@ -127,7 +127,7 @@ public record LocalSubscription(
 
     /** Each site needs every message of a remote source, so only the instances of one site may share a group. */
     private static @Nullable String siteGroup(@Nullable String group, BrokerSettings source, Selection wanted) {
-        String site = source.hasDefaultClientIdPrefix() ? wanted.site() : source.clientidPrefix();
+        String site = source.hasCommonClientIdPrefix() ? wanted.site() : source.clientidPrefix();
         return group == null || source.isLocal() || site == null ? group : group + "." + ClientIdHash.of(site);
     }
 

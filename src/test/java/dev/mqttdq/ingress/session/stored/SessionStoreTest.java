@@ -40,7 +40,8 @@ class SessionStoreTest {
 
     @Test
     void readsAConnectionLimitInVersion1UntilItsSessionEnds() throws IOException {
-        BrokerSettings cloud = ConfigurationSources.hocon("remotes.cloud.server = \"broker:1883\"")
+        BrokerSettings cloud = ConfigurationSources.hocon(
+                        "remotes.cloud { server = \"broker:1883\", clientid_prefix = mqtt-dq- }")
                 .load()
                 .broker("cloud");
         Files.writeString(dataDir.resolve("sessions"), """
@@ -232,7 +233,15 @@ class SessionStoreTest {
     private static BrokerSettings local(Qos qos) {
         return TestSettings.of(
                 BrokerSettings.class,
-                Map.of("name", "local", "broker", new ServerAddress("broker", 1883), "subscribeQos", qos));
+                Map.of(
+                        "clientidPrefix",
+                        "mqtt-dq-",
+                        "name",
+                        "local",
+                        "broker",
+                        new ServerAddress("broker", 1883),
+                        "subscribeQos",
+                        qos));
     }
 
     private LocalSubscription renamed(String bridge, @Nullable String formerly) {
@@ -242,7 +251,8 @@ class SessionStoreTest {
 
     private LocalSubscription from(String remote) {
         BrokerSettings source = TestSettings.of(
-                BrokerSettings.class, Map.of("name", remote, "broker", new ServerAddress("broker", 1883)));
+                BrokerSettings.class,
+                Map.of("clientidPrefix", "mqtt-dq-", "name", remote, "broker", new ServerAddress("broker", 1883)));
         return LocalSubscription.of("site", null, source, Selection.of(new TopicFilter("#")), ALONE, store());
     }
 }

@@ -1,33 +1,25 @@
 package dev.mqttdq.config;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.ClientPlaceholders;
-import dev.mqttdq.config.value.Defaults;
 import dev.mqttdq.message.FilterLevels;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Names the defaults of v1 that a configuration relies on and that v2 replaces, and settings with a hidden cost. */
-final class RiskyDefaults {
+/** Explains the settings that have a hidden cost. */
+final class ConfigurationNotes {
 
     private final Configuration configuration;
     private final List<String> notes = new ArrayList<>();
 
-    private RiskyDefaults(Configuration configuration) {
+    private ConfigurationNotes(Configuration configuration) {
         this.configuration = configuration;
     }
 
     static List<String> of(Configuration configuration) {
-        RiskyDefaults found = new RiskyDefaults(configuration);
-        if (configuration.defaults() == Defaults.V1) {
-            configuration.bridges().values().stream()
-                    .filter(BridgeSettings::enable)
-                    .forEach(found::check);
-            found.check(configuration.queues());
-        }
+        ConfigurationNotes found = new ConfigurationNotes(configuration);
         configuration.listenerBridges().forEach(found::explainCommitInterval);
         configuration.queues().declared().values().stream()
                 .filter(MessageQueueSettings::servesDevices)
@@ -66,50 +58,6 @@ final class RiskyDefaults {
             notes.add("bridges." + bridge.name() + ".queue.commit_interval delays each PUBACK by up to " + millis
                     + " ms while several devices publish, so a device that awaits it may send only one message in that time;"
                     + " remove it if devices must send faster");
-        }
-    }
-
-    private void check(BridgeSettings bridge) {
-        String path = "bridges." + bridge.name();
-        BrokerSettings remote = bridge.remote();
-        if (remote.link().clientid() == null) {
-            if (remote.profile() == null || !remote.profile().isBeforeV5()) {
-                note(path + ".proto_ver", "v4, which can count a denied message as published");
-            }
-            if (!remote.isLocal()) {
-                note(path + ".clientid_prefix", "the same value at every site");
-            }
-        }
-        note(path + ".max_inflight", "32, which limits throughput on high-latency links");
-        BrokerSettings source = bridge.source();
-        if (source.isListener()) {
-            return;
-        }
-        if (!source.isLocal() && source.link().clientid() == null) {
-            note(source.key() + ".clientid_prefix", "the same value at every site");
-        }
-        if (!source.isLocal() && (source.profile() == null || !source.profile().isHosted())) {
-            note(source.key() + ".watch_drops", "true, which subscribes to $SYS over the link");
-        }
-    }
-
-    private void check(MessageQueuesSettings queues) {
-        for (String name : queues.declared().keySet()) {
-            note(
-                    "queues.declare" + (name.contains(".") ? "[" + name + "]" : "." + name) + ".is_lastvalue",
-                    "true, which keeps only the latest message per key");
-        }
-        MessageQueuesSettings.Switch listener = queues.listener().enabled();
-        if (listener == MessageQueuesSettings.Switch.ON
-                || (listener == MessageQueuesSettings.Switch.AUTO
-                        && !queues.declared().isEmpty())) {
-            note("queues.auto_create", "last-value queues, which keep only the latest message per key");
-        }
-    }
-
-    private void note(String key, String risk) {
-        if (configuration.implied().contains(key)) {
-            notes.add(key + " defaults to " + risk + "; set it, or set defaults = v2");
         }
     }
 }
