@@ -2,9 +2,10 @@ package dev.mqttdq.cli.mosquitto;
 
 import dev.mqttdq.cli.mosquitto.MosquittoConfig.Section;
 import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.message.TopicFilter;
-import java.time.Duration;
+import dev.mqttdq.message.TopicTemplate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,9 +30,6 @@ final class ConnectionConverter {
 
     /** mosquitto raises a lower value, including 0. */
     private static final int MIN_KEEPALIVE_SECONDS = 5;
-
-    /** mosquitto's sessions never expire. The default of one day would not outlast a weekend. */
-    private static final Duration SESSION_EXPIRY = Duration.ofDays(14);
 
     private static final int MAX_INFLIGHT = 65_535;
 
@@ -145,8 +143,11 @@ final class ConnectionConverter {
                     The remote sends outgoing messages on bidirectional topics back, which doubles their traffic. Setting
                     clientid avoids that, if its limits are acceptable.""");
         }
-        // Shared connections cannot fall back to MQTT 3.1.1.
-        boolean shared = !exactId && counts.getOrDefault(true, 0) > 1 && !remoteEchoes;
+        // Shared connections cannot fall back to MQTT 3.1.1, so they need a named version.
+        boolean shared = !exactId
+                && counts.getOrDefault(true, 0) > 1
+                && !remoteEchoes
+                && namedVersion().isPresent();
         if (shared) {
             remote.put("connections", 1);
         }
@@ -236,15 +237,12 @@ final class ConnectionConverter {
     /** Returns whether the ID is kept exactly, which needs a single connection to a single address. */
     private boolean convertClientId(int incomingBridges) {
         Optional<Directive> id = connection.last("remote_clientid");
-        String version = connection
-                .last("bridge_protocol_version")
-                .map(ConnectionConverter::version)
-                .orElse("v4");
+
         // On one connection, No Local keeps the remote from sending each outgoing message back. That would cost QoS 2.
         boolean avoidsEchoes = bidirectional && rules.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2);
         if ((id.isEmpty() && !avoidsEchoes)
                 || incomingBridgesOverlap()
-                || version.equals("v3")
+                || namedVersion().equals(Optional.of("v3"))
                 || use("address").orElseThrow().words().size() > 1) {
             return false;
         }
@@ -254,7 +252,7 @@ final class ConnectionConverter {
         remote.comment(id.map(option -> option.describe(warning)).orElse(warning));
         convertKeepalive(remote);
         if (incomingBridges == 0) {
-            remote.put("proto_ver", version);
+            namedVersion().ifPresent(version -> remote.put("proto_ver", version));
             remote.put("session_expiry_s", 0);
         } else if (rules.stream().anyMatch(rule -> rule.outgoing() && rule.qos() == 2)) {
             remote.comment("With clientid, QoS 2 is published as QoS 1 unless session_expiry_s is 0.");
@@ -311,7 +309,6 @@ final class ConnectionConverter {
             return;
         }
         remote.put("ssl.enable", true);
-        remote.put("ssl.verify", "verify_peer");
         remote.comment("""
                 The remote's certificate must list its host as a subject alternative name. mosquitto also accepts a
                 common name alone; reissue such a certificate.""");
@@ -351,21 +348,24 @@ final class ConnectionConverter {
         }
     }
 
-    /** Gives a broker's section the expiry for a session that mosquitto would keep. */
+    /** Remarks on the expiry of a session that mosquitto would keep. */
     static void keepSession(HoconSection broker) {
-        broker.put("session_expiry_s", SESSION_EXPIRY.toSeconds());
         broker.comment(
                 "mosquitto's bridge keeps its session without a time limit. Here it expires, with its messages, after "
-                        + SESSION_EXPIRY.toDays() + " days offline; see session_expiry_s.");
+                        + BrokerSettings.defaultSessionExpiry(false).toDays() + " days offline; see session_expiry_s.");
     }
 
     /**
      * mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that.
      */
     private void convertOlderSubscriberVersion(Directive option) {
+        if (version(option).equals("v3")) {
+            remote.comment(
+                    option.describe(
+                            "WARNING: mqtt-dq cannot subscribe with MQTT 3.1; incoming topics need a remote with MQTT 3.1.1 or 5"));
+        }
         if (bidirectional
                 || connection.last("try_private").map(Directive::isTrue).orElse(true)) {
-            remote.put("proto_ver", "auto");
             remote.comment(option.describe(
                     "WARNING: MQTT 5 is tried first; without it, incoming messages lose their retain flag"));
         } else {
@@ -379,14 +379,10 @@ final class ConnectionConverter {
         HoconSection bridge = new HoconSection("bridges", name + suffix);
         if (mapping.outgoing()) {
             bridge.put("remote", name);
-            bridge.put(
-                    "proto_ver",
-                    remoteEchoes
-                            ? "v5"
-                            : use("bridge_protocol_version")
-                                    .map(ConnectionConverter::version)
-                                    .orElse("v4"));
-            if (remoteEchoes) {
+            if (!remoteEchoes) {
+                use("bridge_protocol_version").ifPresent(option -> bridge.put("proto_ver", version(option)));
+            } else if (remote.has("proto_ver", "v4")) {
+                bridge.put("proto_ver", "v5");
                 bridge.put("proto_fallback", true);
             }
             convertWindow(bridge);
@@ -400,7 +396,6 @@ final class ConnectionConverter {
         } else {
             bridge.put("source", name);
             bridge.put("remote", "local");
-            bridge.put("proto_ver", "v5");
             // mosquitto subscribes again after each reconnect and restart, which brings the remote's retained messages.
             bridge.put("restore_retained", true);
         }
@@ -409,15 +404,19 @@ final class ConnectionConverter {
         if (!mapping.stripPrefix().isEmpty()) {
             bridge.put("strip_prefix", mapping.stripPrefix());
         }
-        bridge.put("remote_topic", mapping.template());
+        if (!mapping.template().equals(TopicTemplate.PLACEHOLDER)) {
+            bridge.put("remote_topic", mapping.template());
+        }
         convertQos(bridge, group);
         if (group.stream().anyMatch(rule -> rules.stream().anyMatch(rule::meets))) {
             // Sites may share a host name or, with separate accounts, a client ID.
             bridge.put("site", SitePlaceholders.SITE_ID + "." + name);
         }
-        // mosquitto keeps the order across topics.
-        bridge.put("pool_size", 1);
-        bridge.put("buffer_pool_size", 1);
+        if (mapping.outgoing()) {
+            // mosquitto keeps the order across topics. Towards the local broker, that is the default.
+            bridge.put("pool_size", 1);
+            bridge.put("buffer_pool_size", 1);
+        }
         return bridge;
     }
 
@@ -430,10 +429,11 @@ final class ConnectionConverter {
     private void convertWindow(HoconSection bridge) {
         Optional<Directive> limit = global.last("max_inflight_messages");
         int messages = limit.map(option -> option.number(0)).orElse(0);
-        bridge.put("max_inflight", messages == 0 ? "auto" : Math.min(messages, MAX_INFLIGHT));
+
         if (limit.isEmpty()) {
-            bridge.comment("mosquitto keeps at most 20 messages in flight; max_inflight = auto fills the link.");
+            bridge.comment("mosquitto keeps at most 20 messages in flight; here the window follows the link.");
         } else if (messages > 0) {
+            bridge.put("max_inflight", Math.min(messages, MAX_INFLIGHT));
             bridge.comment(limit.get().describe("applies to each bridge; max_inflight = auto would fill the link"));
         }
     }
@@ -450,6 +450,10 @@ final class ConnectionConverter {
         } else if (qos == 1) {
             bridge.put("remote_qos", "at_most_1");
         }
+    }
+
+    private Optional<String> namedVersion() {
+        return connection.last("bridge_protocol_version").map(ConnectionConverter::version);
     }
 
     private static String version(Directive option) {

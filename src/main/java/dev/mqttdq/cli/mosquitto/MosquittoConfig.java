@@ -86,8 +86,8 @@ final class MosquittoConfig {
 
     private void read(Path file) throws IOException {
         // Lenient decoding, because comments are often in a legacy encoding.
-        List<String> lines = new String(RegularFile.read(file), StandardCharsets.UTF_8)
-                .replaceFirst("^\uFEFF", "")
+        List<String> lines = RegularFile.withoutByteOrderMark(
+                        new String(RegularFile.read(file), StandardCharsets.UTF_8))
                 .lines()
                 .toList();
         if (!visited.add(file.toRealPath())) {

@@ -58,12 +58,11 @@ public final class MosquittoImport {
             sections.addAll(converter.convert());
         }
         notify.ifPresent(sections::add);
-        return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n", "defaults = v2\n\n", ""));
+        return sections.stream().map(HoconSection::toString).collect(Collectors.joining("\n"));
     }
 
     private static HoconSection local(MosquittoConfig config) {
         HoconSection local = new HoconSection("local");
-        local.put("server", "localhost:1883");
         Optional<Section> listener = config.listeners().stream()
                 .filter(one -> one.header().number(0) > 0)
                 .min(Comparator.comparing(MosquittoImport::needsProxy)
@@ -120,7 +119,10 @@ public final class MosquittoImport {
         String host = words.size() < 2 || Set.of("0.0.0.0", "::", "127.0.0.1").contains(words.get(1))
                 ? "localhost"
                 : words.get(1);
-        local.put("server", new ServerAddress(host, listener.header().number(0)).written());
+        String server = new ServerAddress(host, listener.header().number(0)).written();
+        if (!server.equals("localhost:1883") || usesTls(listener) || usesWebSocket(listener)) {
+            local.put("server", server);
+        }
         listener.last("mount_point")
                 .ifPresent(
                         option -> local.comment(
@@ -144,7 +146,6 @@ public final class MosquittoImport {
         }
         if (usesTls(listener)) {
             local.put("ssl.enable", true);
-            local.put("ssl.verify", "verify_peer");
             listener.last("cafile").ifPresent(option -> local.put("ssl.cacertfile", option.value()));
             local.comment(
                     listener.header()

@@ -76,13 +76,21 @@ class MosquittoImportTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"topic a/# out 1", "topic a/# out 1;topic # out 1 b/ c/", "topic a/# both 1"})
+    void withoutANamedVersionMqtt5IsTriedFirst(String options) throws IOException {
+        assertThat(convert(BRIDGE + options))
+                .doesNotContain("proto_ver =", "defaults", "max_inflight =", "verify_peer");
+        assertThat(load(BRIDGE + options).bridges().get("hq-out").protoVer()).isEqualTo(ProtocolVersion.V5);
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             topic a/# out 2                                 | PERSISTENT | false
             topic a/# out 1                                 | CLEAN      | false
             topic a/# out 2;cleansession true               | CLEAN      | false
             topic a/# out 2;remote_clientid depot           | CLEAN      | true
             topic a/# out 2;bridge_protocol_version mqttv31 | CLEAN      | true
-            topic a/# out 2;topic # out 1 b/ c/             | CLEAN      | true
+            topic a/# out 2;topic # out 1 b/ c/;bridge_protocol_version mqttv50 | CLEAN      | true
             """)
     void keepsTheRemoteSessionForQos2OrSaysWhyNot(String options, BridgeSettings.RemoteSession session, boolean warns)
             throws IOException {
@@ -104,19 +112,19 @@ class MosquittoImportTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            topic a/# out 1                                           | 14 | 1
-            topic a/# in 1                                            | 1  | 14
-            topic a/# both 1                                          | 14 | 14
-            topic a/# out 2                                           | 14 | 14
-            topic a/# in 1;remote_clientid depot                      | 1  | 14
-            topic a/# both 1;cleansession true                        | 1  | 0
-            topic a/# both 1;local_cleansession true                  | 1  | 14
-            topic a/# both 1;cleansession true;local_cleansession false | 14 | 0
-            topic a/# in 1;bridge_session_expiry_interval 172800      | 1  | 2
-            topic a/# out 2;bridge_session_expiry_interval 172800     | 14 | 2
+            topic a/# out 1                                           | 14
+            topic a/# in 1                                            | 14
+            topic a/# both 1                                          | 14
+            topic a/# out 2                                           | 14
+            topic a/# in 1;remote_clientid depot                      | 14
+            topic a/# both 1;cleansession true                        | 0
+            topic a/# both 1;local_cleansession true                  | 14
+            topic a/# both 1;cleansession true;local_cleansession false | 0
+            topic a/# in 1;bridge_session_expiry_interval 172800      | 2
+            topic a/# out 2;bridge_session_expiry_interval 172800     | 2
             """)
-    void aSessionThatMosquittoKeepsLastsTwoWeeks(String options, int localDays, int remoteDays) throws IOException {
-        assertThat(load(BRIDGE + options).local().sessionExpiry()).hasDays(localDays);
+    void aSessionThatMosquittoKeepsLastsTwoWeeks(String options, int remoteDays) throws IOException {
+        assertThat(load(BRIDGE + options).local().sessionExpiry()).hasDays(14);
         assertThat(remote(options).sessionExpiry()).hasDays(remoteDays);
     }
 
