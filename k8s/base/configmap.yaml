@@ -8,23 +8,20 @@ metadata:
     app.kubernetes.io/version: 0.15.0
 data:
   bridges.conf: |
-    # For a new installation, add: defaults = v2
     local {
       server = "mosquitto:1883"
     }
     remotes {
       # cloud {
-      #   server = "broker.example.com:8883"
+      #   server = "mqtts://broker.example.com"
       #   username = "site-1"
       #   password = "${EMQXDQ_CLOUD_PASSWORD}"
-      #   ssl.enable = true
       # }
     }
     bridges {
       # to-cloud {
       #   remote = cloud
       #   filter_topic = "devices/#"
-      #   remote_topic = "site-1/${topic}"
       # }
     }
     # queues {

@@ -107,26 +107,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "cluster" (dict "enabled" true "peers" $peers))) }}
 {{- end }}
-{{- with .Values.defaults }}
-{{- $application = mergeOverwrite $application (dict "mqtt-dq" (dict "defaults" .)) }}
-{{- end }}
 {{- with $application }}{{ toYaml . }}{{ end }}
-{{- end }}
-
-{{/* The key bridges.conf. */}}
-{{- define "mqtt-dq.config" -}}
-{{- /* A release that leaves config alone and has its bridges or queues elsewhere must not switch to v2 through an upgrade. */ -}}
-{{- $config := .Values.config -}}
-{{- $isDefault := eq (regexReplaceAll `#.*|\s` $config "") `defaults=v2local{server="mosquitto:1883"}remotes{}bridges{}` -}}
-{{- if and $isDefault (or .Values.application .Values.extraArgs .Values.extraEnv .Values.extraEnvFrom .Values.queues.listener.enabled) -}}
-{{- $config = trimPrefix "defaults = v2\n" $config -}}
-{{- end -}}
-{{- $config }}
 {{- end }}
 
 {{- define "mqtt-dq.configData" -}}
 bridges.conf: |
-  {{- include "mqtt-dq.config" . | nindent 2 }}
+  {{- .Values.config | nindent 2 }}
 {{- with include "mqtt-dq.application" . }}
 application.yaml: |
   {{- . | nindent 2 }}

@@ -2,7 +2,7 @@
 
 {{/* The values config and application, without comments. A # within quotes starts none. */}}
 {{- define "mqtt-dq.settingsText" -}}
-{{- regexReplaceAll `("(?:[^"\\\n]|\\.)*")|(?:#|//).*` (include "mqtt-dq.config" .) "${1}" }}
+{{- regexReplaceAll `("(?:[^"\\\n]|\\.)*")|(?:#|//).*` .Values.config "${1}" }}
 {{ toJson .Values.application }}
 {{- end }}
 

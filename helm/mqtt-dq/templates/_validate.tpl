@@ -4,8 +4,8 @@
 {{- $connected := .Capabilities.APIVersions.Has "apps/v1/StatefulSet" }}
 {{- $login := include "mqtt-dq.loginSecret" . }}
 {{- $kafka := include "mqtt-dq.kafka" . }}
-{{- if and (or $kafka (gt (int .Values.replicaCount) 1)) (not (or .Values.secrets.generateLogin .Values.secrets.login)) }}
-{{- $subject := ternary "More than one replica" "The Kafka engine" (empty $kafka) }}
+{{- if and (or $kafka (include "mqtt-dq.clustered" .)) (not (or .Values.secrets.generateLogin .Values.secrets.login)) }}
+{{- $subject := ternary "A cluster" "The Kafka engine" (empty $kafka) }}
 {{- $found := false }}
 {{- if $connected }}
 {{- $found = lookup "v1" "Secret" .Release.Namespace $login }}
@@ -22,8 +22,11 @@
 {{- fail "queues.listener.tls.port requires queues.listener.tls.secretName, and must differ from queues.listener.port." }}
 {{- end }}
 {{- end }}
-{{- if and .Values.defaults (hasKey (include "mqtt-dq.springProperties" . | fromJson) "mqttdq.defaults") }}
-{{- fail "Set either defaults or the property mqtt-dq.defaults, not both." }}
+{{- if and .Values.defaults (ne .Values.defaults "v2") }}
+{{- fail "Remove the value defaults: there is one set of default settings. Write the single settings that you need into config; docs/migration/from-emqx.md lists those of v1." }}
+{{- end }}
+{{- if and (not $kafka) (gt (int .Values.replicaCount) 1) (not .Values.cluster.order) }}
+{{- fail "With several replicas on the disk engine, the messages of a topic can arrive out of order, and an older retained value can stay at the remote. Set engine.type to kafka to keep the order. Otherwise set cluster.order to unordered to accept that, or to byBroker if the local broker assigns each topic to one subscriber of a group." }}
 {{- end }}
 {{- if and .Values.persistence.existingClaim (not $kafka) (gt (int .Values.replicaCount) 1) }}
 {{- fail "persistence.existingClaim requires replicaCount 1, because replicas cannot share a volume." }}
@@ -71,8 +74,8 @@
 {{- define "mqtt-dq.validateServices" -}}
 {{- $listener := .Values.queues.listener }}
 {{- range $name, $service := dict "service" .Values.service "queues.listener.service" $listener.service }}
-{{- if and (or $service.nodePort $service.tlsNodePort) (or (eq $service.type "ClusterIP") $service.perReplica) }}
-{{- fail (printf "A node port in %s requires the type NodePort or LoadBalancer, and one Service for all replicas." $name) }}
+{{- if and (or $service.nodePort $service.tlsNodePort) (eq $service.type "ClusterIP") }}
+{{- fail (printf "A node port in %s requires the type NodePort or LoadBalancer." $name) }}
 {{- else if and $service.loadBalancerSourceRanges (ne $service.type "LoadBalancer") }}
 {{- fail (printf "%s.loadBalancerSourceRanges requires the type LoadBalancer." $name) }}
 {{- end }}
@@ -92,8 +95,6 @@
 {{- fail "engine.kafka.bootstrapServers is required if engine.type is kafka." }}
 {{- else if .Values.cluster.enabled }}
 {{- fail "cluster.enabled must be false if engine.type is kafka, which uses no shared subscriptions." }}
-{{- else if .Values.queues.listener.service.perReplica }}
-{{- fail "queues.listener.service.perReplica must be false if engine.type is kafka, whose pods have no stable names." }}
 {{- else if not $backlog }}
 {{- /* Always required, because tools that only render the chart cannot see an existing volume. */}}
 {{- fail (print "engine.diskBacklog is required if engine.type is kafka: none for a new release, otherwise migrate or abandon. " $see) }}

@@ -1,17 +1,10 @@
 {{- if .Values.queues.listener.enabled }}
 {{- $name := include "mqtt-dq.fullname" . }}
 {{- $listener := .Values.queues.listener }}
-{{- $suffixes := list "" }}
-{{- if $listener.service.perReplica }}
-{{- $suffixes = list }}
-{{- range until (int .Values.replicaCount) }}{{ $suffixes = append $suffixes (printf "-%d" .) }}{{ end }}
-{{- end }}
-{{- range $suffixes }}
----
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-queues{{ . }}
+  name: {{ $name }}-queues
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "mqtt-dq.labels" $ | nindent 4 }}
@@ -30,9 +23,6 @@ spec:
   {{- end }}
   selector:
     {{- include "mqtt-dq.selectorLabels" $ | nindent 4 }}
-    {{- if . }}
-    statefulset.kubernetes.io/pod-name: {{ $name }}{{ . }}
-    {{- end }}
   ports:
     - name: queues
       port: {{ $listener.port }}
@@ -48,5 +38,4 @@ spec:
       nodePort: {{ . }}
       {{- end }}
     {{- end }}
-{{- end }}
 {{- end }}

@@ -5,6 +5,7 @@ replicaCount: 3
 cluster:
   enabled: true
   shareGroup: plant
+  order: byBroker
 config: |
   local { server = "mosquitto:1883" }
   bridges {}

@@ -98,7 +98,6 @@ class ChartMemoryIT {
                 Mosquitto cloud = startBroker(certificate);
                 ServiceProcess service = serviceLike(container(), limitMib)
                         .config("""
-                        defaults = v2
                         local.server = "%s"
                         remotes.secure { %s }
                         remotes.cloud { %s }

@@ -49,7 +49,7 @@ class ChartOptionsTest {
 
     @Test
     void onlyAPropertyThatIsReadAtStartupRestartsThePods() throws IOException {
-        Object plain = template("defaults: v1");
+        Object plain = template("defaults: v2");
         Object graceful = template("application: {server: {shutdown: graceful}}");
 
         assertThat(template("application: {logging.level.root: debug, mqtt-dq: {bridges: {a: {pool_size: 1}}}}"))
@@ -97,15 +97,6 @@ class ChartOptionsTest {
     }
 
     @Test
-    void defaultsApplyToBridgesInApplication() throws IOException {
-        Object resources = render("defaults: v2\napplication: {mqtt-dq: {remotes: {cloud: {server: cloud}}}}");
-
-        assertThat(at(resources, "ConfigMap/mqtt-dq", "data", "application.yaml"))
-                .asString()
-                .contains("mqtt-dq:\n  defaults: v2\n", "server: cloud");
-    }
-
-    @Test
     void rendersExternalAccessProbeTimingsAndAnExistingClaim() throws IOException {
         Object resources = render(Files.readString(Path.of("src/test/resources/deployment/exposed-values.yaml")));
 
@@ -130,10 +121,9 @@ class ChartOptionsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {https: {caKey: ca.crt}}                                                     | requires https.secretName
-            {https: {secretName: a}, cluster: {enabled: true}}                           | https.caKey is required
+            {https: {secretName: a}, cluster: {enabled: true}, secrets: {login: a}}                           | https.caKey is required
             {https: {secretName: a}, engine: {type: kafka}, secrets: {login: a}}         | https.secretName must be
-            {defaults: v2, application: {mqtt-dq.defaults: v1}}                          | either defaults or
-            {persistence: {existingClaim: a}, replicaCount: 2, secrets: {login: a}}      | existingClaim requires
+            {persistence: {existingClaim: a}, replicaCount: 2, secrets: {login: a}, cluster: {order: unordered}} | existingClaim requires
             {service: {nodePort: 30080}}                                                 | A node port in service
             {service: {loadBalancerSourceRanges: [10.0.0.0/8]}}                          | the type LoadBalancer
             {queues: {listener: {service: {type: NodePort, tlsNodePort: 30001}}}}        | tlsNodePort requires
@@ -147,7 +137,8 @@ class ChartOptionsTest {
     @Test
     void certManagerIssuesTheMountedSecretForThePeersAndTheScrape() throws IOException {
         Object resources = render(
-                example("cert-manager") + "replicaCount: 2\nsecrets: {login: login}\nserviceMonitor: {enabled: true}");
+                example("cert-manager")
+                        + "replicaCount: 2\ncluster: {order: unordered}\nsecrets: {login: login}\nserviceMonitor: {enabled: true}");
 
         Object certificate = at(resources, "Certificate/mqtt-dq", "spec");
         Object scrape = at(resources, "ServiceMonitor/mqtt-dq", "spec", "endpoints", 0, "tlsConfig");

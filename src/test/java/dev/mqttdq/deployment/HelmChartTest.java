@@ -115,18 +115,6 @@ class HelmChartTest {
     }
 
     @Test
-    void defaultConfigurationUsesV2UnlessBridgesMayBeConfiguredElsewhere() {
-        assertThat((String) at(render(template()), "ConfigMap/mqtt-dq", "data", "bridges.conf"))
-                .startsWith("defaults = v2\n");
-
-        Map<String, Map<String, Object>> existing =
-                render(template().set("application.mqtt-dq.remotes.cloud.server", "cloud:1883"));
-
-        assertThat((String) at(existing, "ConfigMap/mqtt-dq", "data", "bridges.conf"))
-                .startsWith("local {");
-    }
-
-    @Test
     void leavesTimeToOpenALargeBacklog() {
         Object probe = at(
                 statefulSet(template().set("startupTimeoutSeconds", 601)),
@@ -503,15 +491,17 @@ class HelmChartTest {
     }
 
     @Test
-    void perReplicaCreatesOneServiceForEachPod() {
-        Map<String, Map<String, Object>> resources = render(
-                replicas(2).set("queues.listener.enabled", "true").set("queues.listener.service.perReplica", "true"));
+    void severalReplicasOnDiskNeedADecisionOnOrder() {
+        assertThatThrownBy(() -> render(replicas(2).set("cluster.order", "")))
+                .hasMessageContainingAll("out of order", "engine.type to kafka", "cluster.order");
+        assertThat(render(replicas(2).set("cluster.order", "byBroker"))).containsKey("StatefulSet/mqtt-dq");
+    }
 
-        assertThat(resources.keySet())
-                .filteredOn(key -> key.startsWith("Service/mqtt-dq-queues"))
-                .containsExactly("Service/mqtt-dq-queues-0", "Service/mqtt-dq-queues-1");
-        assertThat(at(resources, "Service/mqtt-dq-queues-1", "spec", "selector", "statefulset.kubernetes.io/pod-name"))
-                .isEqualTo("mqtt-dq-1");
+    @Test
+    void theValueDefaultsHasNoEffectAndRefusesV1() {
+        assertThat(render(template().set("defaults", "v2"))).isEqualTo(render(template()));
+        assertThatThrownBy(() -> render(template().set("defaults", "v1")))
+                .hasMessageContaining("one set of default settings");
     }
 
     @Test
@@ -542,7 +532,10 @@ class HelmChartTest {
     }
 
     private TemplateCommand replicas(int count) {
-        return template().set("replicaCount", count).set("secrets.login", "mqtt-dq-login");
+        return template()
+                .set("replicaCount", count)
+                .set("secrets.login", "mqtt-dq-login")
+                .set("cluster.order", "unordered");
     }
 
     private TemplateCommand full() {

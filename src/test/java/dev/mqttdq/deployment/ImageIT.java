@@ -181,7 +181,6 @@ class ImageIT {
     @Test
     void composeKeepsMessagesInBothVolumes(@TempDir Path directory) throws IOException {
         Path config = Files.writeString(directory.resolve("bridges.conf"), """
-                defaults = v2
                 remotes.cloud.server = "mosquitto:1883"
                 bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "cloud/${topic}" }
                 """);

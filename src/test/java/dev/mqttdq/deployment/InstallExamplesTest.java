@@ -45,10 +45,10 @@ class InstallExamplesTest {
         Object image = at(resources, "StatefulSet/mqtt-dq", "spec", "template", "spec", "containers", 0, "image");
         assertThat(container.text()).contains("\ndocker push " + image + "\n");
         Object data = at(resources, "ConfigMap/mqtt-dq", "data");
-        assertThat(at(data, "application.yaml")).isEqualTo("mqtt-dq:\n  defaults: v2\n");
+
         // The page explains the one warning, about the example broker's lack of TLS.
         assertValid(
-                "defaults = v2\nlocal.ssl.enable = true\n" + at(data, "bridges.conf"),
+                "local.ssl.enable = true\n" + at(data, "bridges.conf"),
                 Set.of("EMQXDQ_CLOUD_PASSWORD", "EMQXDQ_LOCAL_PASSWORD"));
     }
 
@@ -63,7 +63,7 @@ class InstallExamplesTest {
         String listener = "listener { address = localhost, users.pump-3 = \"{bcrypt}%s\" }\n"
                 .formatted(new BCryptPasswordEncoder().encode("secret"));
         assertValid(
-                "defaults = v2\nlocal.ssl.enable = true\n" + listener + values.substring(values.indexOf("local {")),
+                "local.ssl.enable = true\n" + listener + values.substring(values.indexOf("local {")),
                 Set.of("EMQXDQ_LOCAL_PASSWORD"));
     }
 

@@ -17,8 +17,6 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -49,18 +47,6 @@ class InstallationTest {
         assertThat(decoded(login, "username")).isEqualTo("mqtt-dq");
         assertThat(decoded(login, "password")).matches("[A-Za-z0-9]{32}");
         assertThat(decoded(login, "cluster")).matches("[A-Za-z0-9]{32}").isNotEqualTo(decoded(login, "password"));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"'', true", "v1, false", "v2, false"})
-    void warnsIfBridgesInApplicationGetTheEarlierDefaults(String defaults, boolean warns) throws IOException {
-        installation()
-                .set("application.mqtt-dq.remotes.cloud.server", "cloud:8883")
-                .set("defaults", defaults)
-                .call();
-
-        assertThat(release().at("/info/notes").asString().contains("the defaults v1 apply"))
-                .isEqualTo(warns);
     }
 
     @Test

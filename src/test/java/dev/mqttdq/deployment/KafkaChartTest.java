@@ -162,7 +162,6 @@ class KafkaChartTest {
         "engine.diskBacklog, ''",
         "engine.kafka.bootstrapServers, null",
         "cluster.enabled, true",
-        "queues.listener.service.perReplica, true",
         "secrets.login, ''"
     })
     void refusalNamesTheValue(String key, String value) {

@@ -81,18 +81,13 @@ class KustomizeTest {
                 .withNamespace("mqtt-dq")
                 .withKubeVersion("1.30.0")
                 .set("replicaCount", 3)
+                .set("cluster.order", "unordered")
                 .set("secrets.login", "mqtt-dq-login")
                 .call();
 
         Map<String, Map<String, Object>> expected = Manifest.parse(chart);
         Map<String, Map<String, Object>> plain = render(REPLICAS);
-        // Unlike the chart, the manifests only recommend the newer defaults.
-        assertThat(at(plain, "ConfigMap/mqtt-dq", "data"))
-                .isEqualTo(Map.of(
-                        "application.yaml",
-                        at(expected, "ConfigMap/mqtt-dq", "data", "application.yaml"),
-                        "bridges.conf",
-                        "# For a new installation, add: " + at(expected, "ConfigMap/mqtt-dq", "data", "bridges.conf")));
+        assertThat(at(plain, "ConfigMap/mqtt-dq", "data")).isEqualTo(at(expected, "ConfigMap/mqtt-dq", "data"));
         assertThat(at(plain, "StatefulSet/mqtt-dq", "spec", "replicas")).isEqualTo(3);
         assertThat(variables(plain)).isEqualTo(variables(expected));
         assertThat(at(plain, "StatefulSet/mqtt-dq", "spec", "template", "spec", "affinity"))

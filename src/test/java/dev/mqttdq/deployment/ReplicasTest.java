@@ -48,8 +48,10 @@ class ReplicasTest {
 
     @Test
     void findEachOtherByTheirNames() throws IOException {
-        Map<String, Map<String, Object>> resources = Manifest.parse(
-                chart.set("replicaCount", 3).set("secrets.login", "ours").call());
+        Map<String, Map<String, Object>> resources = Manifest.parse(chart.set("replicaCount", 3)
+                .set("cluster.order", "unordered")
+                .set("secrets.login", "ours")
+                .call());
 
         Configuration configuration = configuration(resources);
         assertThat(configuration.cluster().enabled()).isTrue();
@@ -72,8 +74,10 @@ class ReplicasTest {
 
     @Test
     void standByIfTheyCannotReadTheConfigMap() throws IOException {
-        Map<String, Map<String, Object>> resources = Manifest.parse(
-                chart.set("replicaCount", 3).set("secrets.login", "ours").call());
+        Map<String, Map<String, Object>> resources = Manifest.parse(chart.set("replicaCount", 3)
+                .set("cluster.order", "unordered")
+                .set("secrets.login", "ours")
+                .call());
         resources.remove("ConfigMap/dq-mqtt-dq");
 
         assertThat(variables(resources)).containsEntry("MQTT_DQ_KUBERNETES_STATEFUL_SET", "true");
@@ -167,8 +171,9 @@ class ReplicasTest {
 
     @Test
     void aSingleReplicaCanEnableClusterMode() throws IOException {
-        ClusterSettings cluster = configuration(
-                        Manifest.parse(chart.set("cluster.enabled", "true").call()))
+        ClusterSettings cluster = configuration(Manifest.parse(chart.set("cluster.enabled", "true")
+                        .set("secrets.login", "ours")
+                        .call()))
                 .cluster();
 
         assertThat(cluster.enabled()).isTrue();
@@ -206,6 +211,8 @@ class ReplicasTest {
             String name = (String) at(fields, "name");
             if (fields.containsKey("value")) {
                 variables.put(name, at(fields, "value"));
+            } else if (name.equals("MQTT_DQ_CLUSTER_SECRET")) {
+                variables.put(name, "shared");
             } else if (fields.toString().contains("metadata.name")) {
                 variables.put(name, POD);
             }

@@ -164,7 +164,6 @@ class SystemdIT {
 
     private String bridge(String name, String settings) {
         return """
-                defaults = v2
                 local.server = "%s"
                 remotes.cloud.server = "%s"
                 bridges.%s { remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}", %s }

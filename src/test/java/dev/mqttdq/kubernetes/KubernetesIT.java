@@ -518,7 +518,8 @@ class KubernetesIT {
     }
 
     private static void replicasSwitchToHttps(Site site) {
-        String cluster = "defaults: v2\nreplicaCount: 2\napplication: {mqtt-dq: {cluster: {timeout_ms: 20000}}}\n";
+        String cluster =
+                "replicaCount: 2\ncluster: {order: unordered}\napplication: {mqtt-dq: {cluster: {timeout_ms: 20000}}}\n";
         site.values("", "defaults: v2");
         Shell.run(site.documented(UPGRADE));
         site.values("", cluster);
@@ -587,6 +588,7 @@ class KubernetesIT {
         try (Traffic traffic = new Traffic()) {
             site.values(OFFLINE, """
                     replicaCount: 3
+                    cluster: {order: unordered}
                     secrets: {asFiles: true}
                     drain: {deadlineSeconds: 5}
                     application: {mqtt-dq: {cluster: {timeout_ms: 20000}}}
@@ -620,6 +622,7 @@ class KubernetesIT {
         try (Traffic traffic = new Traffic()) {
             site.values(OFFLINE, """
                     replicaCount: 2
+                    cluster: {order: unordered}
                     drain: {deadlineSeconds: 5}
                     application: {mqtt-dq: {cluster: {timeout_ms: 20000}}}
                     """);

@@ -109,7 +109,7 @@ final class Site {
 
     void scale(int replicas) {
         Shell.run(
-                "helm upgrade mqtt-dq helm/mqtt-dq -n %s --reuse-values --set replicaCount=%d --force-conflicts --wait"
+                "helm upgrade mqtt-dq helm/mqtt-dq -n %s --reuse-values --set cluster.order=unordered,replicaCount=%d --force-conflicts --wait"
                         .formatted(namespace, replicas));
         awaitPods(replicas);
     }
