@@ -150,7 +150,7 @@ class SessionScenariosTest {
         site.cloud.restart();
 
         site.begin(settings);
-        site.runUntil(() -> site.cloud.clientIds().contains("mqtt-dq-cloud.down"));
+        site.runUntil(() -> site.cloud.clientIds().contains("dq-00000000-cloud.down"));
         site.crash();
         site.start(settings);
 
@@ -161,7 +161,7 @@ class SessionScenariosTest {
         site.cloud.restart();
         site.run(Duration.ofMillis(25));
         site.uplink.setState(Link.State.ONE_WAY);
-        site.runUntil(() -> site.cloud.clientIds().contains("mqtt-dq-cloud.down"));
+        site.runUntil(() -> site.cloud.clientIds().contains("dq-00000000-cloud.down"));
     }
 
     /** The disk cannot record that the filter is unsubscribed. The other bridge keeps the session present. */

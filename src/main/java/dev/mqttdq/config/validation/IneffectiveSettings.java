@@ -266,14 +266,21 @@ final class IneffectiveSettings {
                 .toList();
     }
 
+    /** The derived defaults of a bridge follow its remote, so writing even the usual value is a choice. */
+    private boolean isChosen(Setting setting, Object record, String path) {
+        if (implied.contains(path + setting.key())) {
+            return false;
+        }
+        return setting.differsFromDefault(record) || (record instanceof BridgeSettings && setting.hasDerivedDefault());
+    }
+
     private <R> void apply(List<Rule<R>> rules, Settings<R> settings, R record, String path) {
         for (Rule<R> rule : rules) {
             if (!rule.isMet.test(record)) {
                 settings.byKey().values().stream()
                         .filter(setting -> rule.keys.matcher(setting.key()).matches()
                                 && setting.form() == Setting.Form.VALUE
-                                && !implied.contains(path + setting.key())
-                                && (setting.differsFromDefault(record) || setting.hasDerivedDefault()))
+                                && isChosen(setting, record, path))
                         .forEach(setting ->
                                 findings.warn(path + setting.key() + " has no effect without " + rule.requirement));
             }

@@ -16,7 +16,7 @@ public final class SecretText {
 
     /** PEM, PEM in Base64, and DER in Base64. */
     private static final Pattern KEY =
-            Pattern.compile("-----BEGIN |PRIVATE KEY-----|LS0tLS1CRUdJT|^\\s*M[A-I][A-Za-z0-9+/=\\s]{62,}$");
+            Pattern.compile("-----BEGIN |PRIVATE KEY-----|LS0tLS1CRUdJT|^\\s*M[A-I][A-Za-z0-9+/=\\s]{62}");
 
     private static final Pattern JWT = Pattern.compile("eyJ[\\w-]{8,}\\.[\\w-]{8,}");
 

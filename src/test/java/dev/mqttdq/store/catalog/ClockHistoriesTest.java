@@ -76,7 +76,7 @@ class ClockHistoriesTest {
     }
 
     @Test
-    void aCrashUnderARightClockLeavesAFileThatEarlierReleasesRead(@TempDir Path directory) throws IOException {
+    void aCrashUnderARightClockRecordsNoCorrection(@TempDir Path directory) throws IOException {
         Catalog catalog = new DiskCatalog(directory);
         new MessageClock(() -> Instant.ofEpochMilli(START), () -> 0, catalog, Instant.EPOCH, limit -> 0).poll();
 
@@ -88,7 +88,8 @@ class ClockHistoriesTest {
                         limit -> START + 10 * MINUTE)
                 .close();
 
-        assertThat(Files.readString(directory.resolve("clock.properties"))).startsWith("#version=1");
+        assertThat(Files.readString(directory.resolve("clock.properties")).lines())
+                .contains("offset=0", "corrections=", "downtimes=", "overlaps=", "setbacks=");
     }
 
     private static void forEachEvent(boolean erratic, Consumer<Gateway> check) {
