@@ -20,6 +20,9 @@ public final class PluginApi {
     public static final String ROOT = "/api/v5";
     public static final String BASE = ROOT + "/plugin_api/" + PLUGIN;
 
+    /** Ends the path of an import into a bridge or queue. */
+    public static final String IMPORT = "/messages/import";
+
     public static final String JSON = "application/json; charset=utf-8";
 
     public static final String RETRY_AFTER_SECONDS = "2";

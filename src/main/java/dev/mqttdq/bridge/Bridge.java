@@ -357,6 +357,17 @@ final class Bridge implements RunningUnit {
     }
 
     @Override
+    public PartitionQueue partitionOf(String topic) {
+        List<PartitionQueue> present = partitions.present();
+        return present.get(TopicHash.partition(topic, present.size()));
+    }
+
+    @Override
+    public void appendImported(ApplicationMessage message, AppendListener listener) {
+        append(message, Append.replayedKey(message.arrivedAtMillis()), listener);
+    }
+
+    @Override
     public int resend(List<Found> found) {
         return deadLetters().resend(found, (letter, listener) -> {
             if (unbatcher != null && letter.reason() == DropReason.INVALID_BATCH) {

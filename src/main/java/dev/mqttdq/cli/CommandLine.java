@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.messages.MessagesCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Terminal;
@@ -191,8 +192,7 @@ public final class CommandLine {
             case "status" -> new StatusCommand(terminal);
             case "pause" -> new PauseCommand.Pause(terminal);
             case "resume" -> new PauseCommand.Resume(terminal);
-            case "messages" ->
-                new picocli.CommandLine(new MessagesCommand(terminal)).addSubcommand(new ReplayCommand(terminal));
+            case "messages" -> MessagesCommand.parser(terminal).addSubcommand(new ReplayCommand(terminal));
             case "queues" ->
                 new picocli.CommandLine(new QueuesCommand(terminal)).addSubcommand(new GroupCommand(terminal));
             case "connections" -> new ConnectionsCommand(terminal);

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import tools.jackson.databind.JsonNode;
 
-@Command(name = "site", description = "Say why a running service has a new node name.")
+@Command(name = "site", description = "Take over or leave the broker sessions of a former node name.")
 final class SiteCommand {
 
     private final Terminal terminal;

@@ -40,8 +40,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
 
     /** All other reasons count as dropped, so that the statistics add up. */
-    private static final Set<DropReason> COUNTED_SEPARATELY =
-            Set.of(DropReason.EXPIRED, DropReason.TOO_OLD, DropReason.REPLACED, DropReason.DELETED);
+    private static final Set<DropReason> COUNTED_SEPARATELY = Set.of(
+            DropReason.EXPIRED, DropReason.TOO_OLD, DropReason.REPLACED, DropReason.DELETED, DropReason.EXPORTED);
 
     final QueueCounters counters;
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
@@ -320,7 +320,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         assessed.findings(),
                         counters.drop(DropReason.DELETED),
                         counters.drop(DropReason.TOO_OLD),
-                        counters.skippedOutcomes().sum()),
+                        counters.skippedOutcomes().sum(),
+                        counters.drop(DropReason.EXPORTED)),
                 isPaused(),
                 session.notices());
     }

@@ -455,6 +455,17 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         });
     }
 
+    @Override
+    public PartitionQueue partitionOf(String topic) {
+        return store;
+    }
+
+    /** Stores it without a key, as a resend does. */
+    @Override
+    public void appendImported(ApplicationMessage message, AppendListener listener) {
+        store.append(message, listener);
+    }
+
     PartitionSnapshot stored() {
         return store.snapshot();
     }

@@ -182,7 +182,8 @@ public final class DeliveredMessages {
 
     /** Keeps a message, unless it is itself a copy of an earlier one. */
     void add(StoredMessage delivered) {
-        if (Append.isReplayed(delivered.key()) || Append.isRestored(delivered.key())) {
+        boolean replayed = Append.isReplayed(delivered.key()) && !Append.isImported(delivered);
+        if (replayed || Append.isRestored(delivered.key())) {
             return;
         }
         if (!hasRoom) {
@@ -282,7 +283,8 @@ public final class DeliveredMessages {
                 || (!maxAge.isZero() && nowMillis - message.arrivedAtMillis() >= maxAge.toMillis());
     }
 
-    private static DeliveredMessage entry(StoredMessage stored) {
+    /** Decodes one of the {@link #stored} copies. */
+    public static DeliveredMessage entry(StoredMessage stored) {
         long arrival = Long.parseLong(Objects.requireNonNull(stored.key()));
         return new DeliveredMessage(
                 stored.offset(),

@@ -15,6 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param size Payload size in bytes
  * @param reason Why the message was dead-lettered
  * @param deliveredAt When a kept message was delivered
+ * @param state {@code waiting}, {@code inflight}, {@code dead} or {@code delivered}; absent in an export of one state
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -34,12 +35,35 @@ public record MessageView(
         @Nullable String detail,
         @Nullable Integer attempts,
         @Nullable Instant givenUpAt,
-        @Nullable Instant deliveredAt) {
+        @Nullable Instant deliveredAt,
+        @Nullable String state) {
+
+    public MessageView withState(String other) {
+        return new MessageView(
+                id,
+                topic,
+                time,
+                size,
+                qos,
+                retain,
+                properties,
+                payload,
+                encoding,
+                truncated,
+                redacted,
+                reason,
+                detail,
+                attempts,
+                givenUpAt,
+                deliveredAt,
+                other);
+    }
 
     /** @param correlationData In Base64 */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Properties(
+            @Nullable Integer payloadFormatIndicator,
             @Nullable Long messageExpiryInterval,
             @Nullable String contentType,
             @Nullable String responseTopic,

@@ -29,6 +29,12 @@ public record Append(ApplicationMessage message, @Nullable String key, AppendLis
         return key != null && key.startsWith(REPLAYED);
     }
 
+    /** An imported message is sent like a replayed one, but is stored with its original arrival time. */
+    public static boolean isImported(StoredMessage stored) {
+        return isReplayed(stored.key())
+                && originalArrival(stored) == stored.message().arrivedAtMillis();
+    }
+
     public static boolean isResent(@Nullable String key) {
         return RESENT.equals(StreamKeys.withoutStream(key));
     }

@@ -56,7 +56,9 @@ public enum DropReason implements Labelled {
     /** Its Message Expiry Interval ran out only because the system clock stepped. */
     CLOCK_STEP,
     /** The source held it for a filter that was removed, and that has moved to no other bridge. */
-    FILTER_REMOVED;
+    FILTER_REMOVED,
+    /** An operator removed it after saving it in an export. */
+    EXPORTED;
 
     private static final List<DropReason> OF_BRIDGES =
             List.copyOf(EnumSet.complementOf(EnumSet.of(LIMIT, GROUP_LIMIT, MAX_DELIVERIES, KEY_FAILED)));
@@ -64,7 +66,16 @@ public enum DropReason implements Labelled {
     /** Whether it loses no message, or a setting, a publisher or an operator asked for it. */
     public boolean isIntended() {
         return switch (this) {
-            case EXPIRED, PURGED, FILTER_REMOVED, ORPHANED, DELETED, REPLACED, TOO_OLD, OFFLINE, TOPIC_INTERVAL -> true;
+            case EXPIRED,
+                    PURGED,
+                    FILTER_REMOVED,
+                    ORPHANED,
+                    DELETED,
+                    EXPORTED,
+                    REPLACED,
+                    TOO_OLD,
+                    OFFLINE,
+                    TOPIC_INTERVAL -> true;
             default -> false;
         };
     }

@@ -197,6 +197,9 @@ public interface PartitionQueue extends AutoCloseable {
         return browse(from, maxMessages, maxBytes);
     }
 
+    /** Those of the offsets that are dispatched and unsettled. Fails as {@link #browse} does. */
+    CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets);
+
     /**
      * Drops messages that are not dispatched ({@link DropReason#DELETED}), and does nothing for any other.
      *
@@ -229,6 +232,9 @@ public interface PartitionQueue extends AutoCloseable {
      * key is kept.
      */
     void reconfigure(PartitionSettings settings);
+
+    /** The latest settings. */
+    PartitionSettings settings();
 
     /** Stores the pending appends and settlements, and closes the files. Blocks until done. */
     @Override

@@ -119,6 +119,11 @@ public final class StoredMessages {
         return new Page(found, next.partition < partitions.size() ? next : null);
     }
 
+    /** By their index in a {@link Place}. */
+    public List<PartitionQueue> partitions() {
+        return partitions;
+    }
+
     /** One for each partition. */
     public List<DropEstimate> estimates() {
         return partitions.stream().map(DropEstimate::new).toList();
@@ -130,11 +135,17 @@ public final class StoredMessages {
      * @throws StorageException if a disk fails or does not respond
      */
     public int delete(List<Place> places) {
+        return delete(places, DropReason.DELETED);
+    }
+
+    /** The same, counted with this reason. */
+    public int delete(List<Place> places, DropReason reason) {
         Map<Integer, List<Long>> offsets = places.stream()
                 .filter(place -> place.partition < partitions.size())
                 .collect(groupingBy(Place::partition, mapping(Place::offset, toList())));
         return offsets.entrySet().stream()
-                .mapToInt(entry -> answer(partitions.get(entry.getKey()).delete(entry.getValue())))
+                .mapToInt(entry -> answer(
+                        partitions.get(entry.getKey()).settleQueued(entry.getValue(), Settlement.dropped(reason))))
                 .sum();
     }
 

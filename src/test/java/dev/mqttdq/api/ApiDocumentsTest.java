@@ -23,6 +23,9 @@ import dev.mqttdq.response.StatusResponse;
 import dev.mqttdq.response.TailResponse;
 import dev.mqttdq.response.TopResponse;
 import dev.mqttdq.response.Verification;
+import dev.mqttdq.response.messages.Counted;
+import dev.mqttdq.response.messages.Imported;
+import dev.mqttdq.response.messages.Resent;
 import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.DeliveryView;
@@ -113,6 +116,9 @@ class ApiDocumentsTest {
             Map.entry(FleetResponse.class, "Fleet"),
             Map.entry(FleetResponse.SiteRow.class, "Site"),
             Map.entry(ReplayStatus.class, "Replay"),
+            Map.entry(Counted.class, "Counted"),
+            Map.entry(Imported.class, "Imported"),
+            Map.entry(Resent.class, "Resent"),
             Map.entry(Deleted.class, "Deleted"));
 
     private static final JsonMapper JSON = JsonMapper.builder().build();

@@ -47,6 +47,7 @@ import org.springframework.context.annotation.Import;
 @ComponentScan({
     "dev.mqttdq.config",
     "dev.mqttdq.api.rest",
+    "dev.mqttdq.api.messages",
     "dev.mqttdq.api.device",
     "dev.mqttdq.api.actuator",
     "dev.mqttdq.api.security",

@@ -12,6 +12,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Knows the bridges that a test made up; writes down what it is asked to do. */
@@ -34,6 +36,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     private final FakeBridges bridges;
     private final Map<String, DeliveryTap> taps = new ConcurrentHashMap<>();
     private final List<String> calls = new ArrayList<>();
+    private final AtomicInteger refusalsLeft = new AtomicInteger();
     private List<OrphanQueue> orphans = List.of();
     private MemoryQueue waiting = new MemoryQueue();
     private MemoryQueue dead = new MemoryQueue();
@@ -44,6 +47,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
 
     synchronized void startAnew(OrphanQueue... orphaned) {
         calls.clear();
+        refusalsLeft.set(0);
         waiting = new MemoryQueue();
         dead = new MemoryQueue();
         orphans = List.of(orphaned);
@@ -147,8 +151,28 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     }
 
     @Override
+    public PartitionQueue partitionOf(String topic) {
+        return waitingQueue();
+    }
+
+    @Override
+    public void appendImported(ApplicationMessage message, AppendListener listener) {
+        waitingQueue().append(message, listener);
+    }
+
+    @Override
     public int resend(List<Found> found) {
-        return deadLetters().resend(found, (letter, listener) -> waitingQueue().append(letter.message(), listener));
+        return deadLetters().resend(found, (letter, listener) -> {
+            waitingQueue().append(letter.message(), listener);
+            if (refusalsLeft.getAndDecrement() > 0) {
+                refused(letter.message(), "hung_up 3 0 x");
+            }
+        });
+    }
+
+    /** So many resent messages become dead letters again at once. */
+    void refuseAgain(int messages) {
+        refusalsLeft.set(messages);
     }
 
     @Override

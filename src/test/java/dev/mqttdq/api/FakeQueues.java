@@ -19,7 +19,9 @@ import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -41,7 +43,7 @@ import org.springframework.util.FileSystemUtils;
 public final class FakeQueues implements MessageQueues, QueueOperations, AutoCloseable {
 
     private static final QueueStats NOTHING =
-            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0);
+            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0);
 
     private final Map<String, QueueStats> stats = new HashMap<>();
     private final Map<String, Boolean> pausedByName = new HashMap<>();
@@ -125,6 +127,16 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
         return new DeadLetters(false, 0, (how, drops) -> {
             throw new UnsupportedOperationException("nothing is given up");
         });
+    }
+
+    @Override
+    public PartitionQueue partitionOf(String topic) {
+        return waiting;
+    }
+
+    @Override
+    public void appendImported(ApplicationMessage message, AppendListener listener) {
+        waiting.append(message, listener);
     }
 
     @Override

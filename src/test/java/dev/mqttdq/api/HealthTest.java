@@ -246,6 +246,7 @@ class HealthTest {
                 FakeQueues.findings(problem),
                 0,
                 0,
+                0,
                 0);
     }
 

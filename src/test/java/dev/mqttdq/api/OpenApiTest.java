@@ -349,7 +349,7 @@ class OpenApiTest {
                 body = "{\"password\":\"a\"}";
             }
 
-            http.send(operation[0], base(operation[1]) + path + "?dry_run=true&name=test&to=new&topic=a", body);
+            http.send(operation[0], base(operation[1]) + path + "?dry_run=true&name=test&to=1h&topic=a", body);
 
             String last = JSON.readTree(http.get(PluginApi.BASE + "/audit").body())
                     .at("/changes/0/action")
@@ -368,8 +368,10 @@ class OpenApiTest {
                         "PATCH /config",
                         "POST /bridges/{bridge}/replay",
                         "POST /bridges/{bridge}/test",
+                        "POST /bridges/{name}/messages/import",
                         "POST /config/versions/{version}",
                         "POST /queue/{name}/messages",
+                        "POST /queue/{name}/messages/import",
                         "POST /remotes/{remote}/test",
                         "POST /site/copied",
                         "POST /site/renamed",

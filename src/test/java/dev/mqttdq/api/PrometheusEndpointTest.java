@@ -159,6 +159,7 @@ class PrometheusEndpointTest {
                         FakeQueues.findings("locked"),
                         0,
                         0,
+                        0,
                         0));
         meters.refresh();
 

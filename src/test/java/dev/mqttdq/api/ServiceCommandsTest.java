@@ -13,9 +13,12 @@ import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.testkit.Ports;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +27,9 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import tools.jackson.databind.json.JsonMapper;
@@ -183,7 +189,7 @@ class ServiceCommandsTest {
         run("queues update tasks max_deliveries", ExitCode.USAGE);
         queues.does(
                 "orders",
-                new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0));
+                new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0));
         run("queues delete orders", ExitCode.INVALID);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .containsSubsequence("max_deliveries", "KEY=VALUE", "Pass --force");
@@ -207,8 +213,7 @@ class ServiceCommandsTest {
         assertThat(run("messages resend to-cloud", ExitCode.OK)).startsWith("Resent 449 of 449");
         assertThat(run("messages list orders --queue --dead --json", ExitCode.OK))
                 .isEqualToIgnoringWhitespace("[]");
-        assertThat(err.toString(StandardCharsets.UTF_8))
-                .contains("More messages match", "Exported 450", "Resending: 400 of 449");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("More messages match", "Exported 450");
     }
 
     @Test
@@ -229,6 +234,60 @@ class ServiceCommandsTest {
                         "Cannot reach",
                         "http[s]://",
                         "Authentication failed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"backlog.ndjson", "backlog.ndjson.gz"})
+    void carriesABacklogInAFile(String name, @TempDir Path directory) {
+        IntStream.range(0, 3).forEach(number -> queue("a/" + number));
+        Path file = directory.resolve(name);
+
+        assertThat(run("messages export to-cloud --remove --output=" + file, ExitCode.OK))
+                .startsWith("Removed 3 of 3");
+        assertThat(operations.waitingQueue().due()).isEmpty();
+        operations.startAnew();
+        assertThat(run("messages import to-cloud " + file + " --from-line=2", ExitCode.OK))
+                .startsWith("Imported 2 of 2");
+
+        assertThat(operations.waitingQueue().texts()).containsExactly("a/1", "a/2");
+    }
+
+    @Test
+    void anExportThatFailsRemovesNothingAndLeavesNoFile(@TempDir Path directory) {
+        deadLetters(1_100, "hung_up 3 0 x");
+        deadLetters(1, "unreadable");
+
+        run("messages export to-cloud --dead --remove --output=" + directory.resolve("dead"), ExitCode.INVALID);
+
+        assertThat(operations.deadLetters().count()).isEqualTo(1_101);
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void anExportNeverReplacesAFile(@TempDir Path directory) throws IOException {
+        queue("a");
+        Path file = Files.writeString(directory.resolve("backlog"), "the only copy");
+
+        run("messages export to-cloud --remove --output=" + file, ExitCode.INVALID);
+
+        assertThat(file).hasContent("the only copy");
+        assertThat(operations.waitingQueue().due()).hasSize(1);
+    }
+
+    @Test
+    void aBadLineInALaterPartImportsNothing(@TempDir Path directory) throws IOException {
+        queue("a".repeat(1_000));
+        String line = run("messages export to-cloud", ExitCode.OK);
+        Path file = Files.writeString(directory.resolve("cut"), line.repeat(1_000) + line.substring(0, 50));
+
+        run("messages import to-cloud " + file, ExitCode.INVALID);
+
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("Line 1001: ", "truncated", "Nothing was imported");
+        assertThat(operations.waitingQueue().due()).hasSize(1);
+    }
+
+    private void queue(String topic) {
+        operations.waitingQueue().append(topic, topic.getBytes(StandardCharsets.UTF_8));
     }
 
     private void deadLetters(int count, String note) {

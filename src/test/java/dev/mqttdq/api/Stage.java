@@ -110,6 +110,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 FakeQueues.findings(problem),
                 0,
                 0,
+                0,
                 0);
     }
 }

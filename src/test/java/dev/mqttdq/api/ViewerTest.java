@@ -104,6 +104,20 @@ class ViewerTest {
         assertThat(err.toString(StandardCharsets.UTF_8)).startsWith("warning: this account may not read payloads");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "/count", "/export"})
+    void cannotSearchInPayloads(String path) throws Exception {
+        assertThat(viewer("GET", "/bridges/a/messages" + path + "?contains=nobody")
+                        .statusCode())
+                .isEqualTo(403);
+    }
+
+    @Test
+    void cannotImport() throws Exception {
+        assertThat(viewer("POST", "/bridges/a/messages/import?dry_run=true").statusCode())
+                .isEqualTo(403);
+    }
+
     @Test
     void tailsWithoutPayloads() throws Exception {
         String path = "/bridges/a/tail?cursor="

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -436,6 +437,17 @@ public final class MemoryQueue implements PartitionQueue {
     @Override
     public void admitPending() {
         throw new UnsupportedOperationException("without limits");
+    }
+
+    @Override
+    public PartitionSettings settings() {
+        return PartitionSettings.UNLIMITED;
+    }
+
+    @Override
+    public CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets) {
+        return CompletableFuture.completedFuture(
+                offsets.stream().filter(dispatched()::contains).collect(Collectors.toSet()));
     }
 
     @Override

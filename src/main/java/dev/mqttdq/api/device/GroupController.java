@@ -208,7 +208,7 @@ class GroupController {
     private MessagePage page(String queue, TopicFilter filter, int size, String cursor, HttpServletRequest request) {
         if (routing.isHere(queue, request)) {
             Page page = queues.contents(queue).waiting().findByTopic(filter, size, Place.of(cursor));
-            return new MessagePage(views(page, false, request), Objects.toString(page.next(), null));
+            return new MessagePage(views(page, false, request), Objects.toString(page.next(), null), null);
         }
         String path = "/queue/" + encode(queue) + "/messages?topic=" + encode(filter.value()) + "&limit=" + size
                 + "&cursor=" + encode(cursor);

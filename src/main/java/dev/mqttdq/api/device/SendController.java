@@ -134,7 +134,11 @@ class SendController {
             text("user_properties.key", property.key());
             text("user_properties.value", property.value());
         }
-        return new MessageProperties(null, expiry, given.contentType(), given.responseTopic(), correlation, user);
+        Integer format = given.payloadFormatIndicator();
+        if (format != null && format != 0 && format != 1) {
+            throw invalid("payload_format_indicator: must be 0 or 1");
+        }
+        return new MessageProperties(format, expiry, given.contentType(), given.responseTopic(), correlation, user);
     }
 
     private static String topic(String field, @Nullable String value) {

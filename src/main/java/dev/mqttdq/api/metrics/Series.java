@@ -293,6 +293,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     QueueStats::tooOld),
             QUEUE.series("mqtt_dq_queue_deleted_total", "Messages that an operator deleted", QueueStats::deleted),
             QUEUE.series(
+                    "mqtt_dq_queue_exported_total",
+                    "Messages that an operator removed after exporting them",
+                    QueueStats::exported),
+            QUEUE.series(
                     "mqtt_dq_queue_skipped_outcomes_total",
                     "Messages that left without a record in the outcome_queue",
                     QueueStats::skippedOutcomes),

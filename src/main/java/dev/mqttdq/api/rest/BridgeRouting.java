@@ -13,7 +13,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Forwards requests about a bridge to its owner. */
 @Component
-class BridgeRouting extends OwnerRouting {
+public class BridgeRouting extends OwnerRouting {
     private final BridgeOwners owners;
 
     BridgeRouting(BridgeOwners owners) {
@@ -40,7 +40,7 @@ class BridgeRouting extends OwnerRouting {
     }
 
     @Override
-    boolean isHere(String bridge, HttpServletRequest request) {
+    public boolean isHere(String bridge, HttpServletRequest request) {
         boolean here = owners.isHere(bridge);
         if (!here && Forwarding.isForwarded(request)) {
             throw moving();
@@ -54,7 +54,7 @@ class BridgeRouting extends OwnerRouting {
     }
 
     /** @param path below the plugin API's base */
-    JsonNode read(String bridge, String path, HttpServletRequest request) {
+    public JsonNode read(String bridge, String path, HttpServletRequest request) {
         return get(bridge, PluginApi.BASE + path, request);
     }
 }

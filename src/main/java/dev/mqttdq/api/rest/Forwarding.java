@@ -5,6 +5,7 @@ import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.partition.PartitionQueues;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -19,6 +20,9 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Forwarding {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
+    /** A part of an import, whose last line can be the largest storable message in Base64. */
+    private static final int MAX_IMPORT_BYTES = (4 << 20) + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
+
     private Forwarding() {}
 
     public static boolean isForwarded(HttpServletRequest request) {
@@ -26,7 +30,7 @@ public final class Forwarding {
     }
 
     public static byte[] body(HttpServletRequest request) throws IOException {
-        return body(request, MAX_BODY_BYTES);
+        return body(request, request.getServletPath().endsWith(PluginApi.IMPORT) ? MAX_IMPORT_BYTES : MAX_BODY_BYTES);
     }
 
     static byte[] body(HttpServletRequest request, int maxBytes) throws IOException {

@@ -7,6 +7,8 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
@@ -28,12 +30,26 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
     }
 
     public MessageView stored(Found found, boolean dead) {
-        ApplicationMessage message = found.stored().message();
+        ApplicationMessage message = dead ? found.stored().message() : asFirstReceived(found.stored());
         DeadLetter letter = dead ? DeadLetters.letter(found.stored()) : null;
         return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 
-    MessageView kept(DeliveredMessages.DeliveredMessage entry) {
+    /** A replayed message is stored with the time of the replay, and with the expiry that was left then. */
+    private static ApplicationMessage asFirstReceived(StoredMessage stored) {
+        ApplicationMessage message = stored.message();
+        long arrival = Append.originalArrival(stored);
+        Long expiry = message.properties().messageExpiry();
+        if (expiry == null || arrival == message.arrivedAtMillis()) {
+            return message.withArrival(arrival);
+        }
+        MessageProperties properties =
+                message.properties().withMessageExpiry(expiry + (message.arrivedAtMillis() - arrival) / 1000);
+        return new ApplicationMessage(
+                message.topic(), message.payload(), message.qos(), message.retain(), arrival, properties);
+    }
+
+    public MessageView kept(DeliveredMessages.DeliveredMessage entry) {
         ApplicationMessage message = entry.message();
         return view(
                 "0-" + entry.offset(),
@@ -61,7 +77,7 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
         return new MessageView(
                 id,
                 message.topic(),
-                clock.toWallTime(message.arrivedAtMillis()),
+                arrival(message),
                 size,
                 message.qos().value(),
                 message.retain(),
@@ -74,13 +90,23 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
                 letter == null ? null : letter.detail(),
                 letter == null ? null : letter.attempts(),
                 letter == null ? null : clock.toWallTime(letter.givenUpAtMillis()),
-                deliveredAt);
+                deliveredAt,
+                null);
+    }
+
+    /** An export has the time that a remote would get. A list has that of the present clock, as a search takes it. */
+    private Instant arrival(ApplicationMessage message) {
+        long stamp = message.arrivedAtMillis();
+        return maxPayloadBytes == Integer.MAX_VALUE
+                ? Instant.ofEpochMilli(clock.originalTime(stamp))
+                : clock.toWallTime(stamp);
     }
 
     /** User properties and correlation data are application data, like the payload. */
     private MessageView.Properties properties(MessageProperties properties) {
         byte[] correlation = properties.correlationData();
         return new MessageView.Properties(
+                properties.payloadFormat(),
                 properties.messageExpiry(),
                 properties.contentType(),
                 properties.responseTopic(),

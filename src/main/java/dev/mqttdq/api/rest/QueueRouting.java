@@ -114,10 +114,11 @@ public class QueueRouting extends OwnerRouting {
         }
     }
 
-    /** Message IDs are offsets in the owner's store. At a former owner they would select different messages. */
+    /** IDs and snapshots are offsets in the owner's store. At a former owner they would select different messages. */
     private static boolean appliesToFormerOwners(HttpServletRequest request) {
+        boolean byOffsets = Stream.of("id", "snapshot", "cursor").anyMatch(name -> request.getParameter(name) != null);
         return request.getMethod().equals("DELETE")
-                && !(request.getServletPath().endsWith("/messages") && request.getParameter("id") != null);
+                && !(request.getServletPath().endsWith("/messages") && byOffsets);
     }
 
     @Override

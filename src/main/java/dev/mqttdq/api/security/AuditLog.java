@@ -6,6 +6,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -15,6 +16,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,10 +47,14 @@ public class AuditLog {
     private static final int KEPT_SENDS = 200;
     private static final Pattern SEND = Pattern.compile("POST /queue/[^/ ]+/messages[ ?]");
     private static final Pattern SEND_LINE = Pattern.compile("\"action\":\"" + SEND.pattern());
+    private static final Pattern IMPORT = Pattern.compile("POST /(bridges|queue)/[^/ ]+" + PluginApi.IMPORT);
+    private static final Pattern SEARCH_TEXT = Pattern.compile("(?<=[?&]contains=)[^&]+");
     private static final JsonMapper JSON = JsonMapper.shared();
 
     private final Catalog catalog;
     private final Deque<AuditEvent> entries = new ArrayDeque<>();
+    private String lastImport = "";
+    private Instant lastImportAt = Instant.EPOCH;
 
     AuditLog(Catalog catalog) {
         this.catalog = catalog;
@@ -88,7 +94,10 @@ public class AuditLog {
 
     /** Records a request. Those that change something are recorded without this call. */
     public void note(HttpServletRequest request) {
-        String query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
+        // Viewers read this log, and a search text is part of a payload.
+        String query = request.getQueryString() == null
+                ? ""
+                : SEARCH_TEXT.matcher("?" + request.getQueryString()).replaceAll("******");
         Object what = request.getAttribute(AuditLog.WHAT);
         note(
                 String.valueOf(request.getRemoteUser()),
@@ -101,6 +110,9 @@ public class AuditLog {
         AuditEvent entry =
                 new AuditEvent(Instant.now().truncatedTo(ChronoUnit.SECONDS), Printable.of(user), from, shown);
         log.info("audit: {} from {}: {}", entry.user(), from, shown);
+        if (continuesImport(entry)) {
+            return;
+        }
         if (catalog.isShared()) {
             appendShared(entry);
             return;
@@ -112,6 +124,22 @@ public class AuditLog {
         } catch (StorageException e) {
             log.warn("Cannot save the audit log: {}", e.getMessage());
         }
+    }
+
+    /** A large import has thousands of parts. One entry a minute keeps them from displacing the other changes. */
+    private boolean continuesImport(AuditEvent entry) {
+        Matcher request = IMPORT.matcher(entry.action());
+        if (!request.lookingAt()) {
+            return false;
+        }
+        String source = entry.user() + " " + entry.from() + " " + request.group();
+        if (source.equals(lastImport)
+                && Duration.between(lastImportAt, entry.at()).abs().toMinutes() == 0) {
+            return true;
+        }
+        lastImport = source;
+        lastImportAt = entry.at();
+        return false;
     }
 
     /** Sent messages have a limit of their own, so that a script cannot displace the other changes. */

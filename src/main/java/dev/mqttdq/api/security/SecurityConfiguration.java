@@ -211,7 +211,8 @@ public class SecurityConfiguration {
      */
     private static boolean isTrial(HttpServletRequest request) {
         String path = request.getServletPath();
-        return path.startsWith(PluginApi.BASE + "/config") && "true".equals(request.getParameter("dry_run"))
+        boolean hasDryRun = path.startsWith(PluginApi.BASE + "/config") || path.endsWith(PluginApi.IMPORT);
+        return hasDryRun && "true".equals(request.getParameter("dry_run"))
                 || path.matches(PluginApi.BASE + "/remotes/[^/]+/test")
                 || path.startsWith(QueueNode.PATH);
     }

@@ -1,6 +1,7 @@
 package dev.mqttdq.api.server;
 
 import dev.mqttdq.api.ApiErrors;
+import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.QueueNode;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletResponse;
@@ -30,6 +31,8 @@ final class AdmissionValve extends ValveBase {
     /** A peer's batch can include the largest storable message, a sixteenth of the heap, in Base64. */
     private static final long MAX_PEER_BODY =
             2L * MAX_BODY + Runtime.getRuntime().maxMemory() / 8;
+
+    private static final long MAX_IMPORT_BODY = Integer.MAX_VALUE;
 
     private final Semaphore reading;
     private final Semaphore withBody;
@@ -75,9 +78,7 @@ final class AdmissionValve extends ValveBase {
     private void serve(Request request, Response response) throws IOException, ServletException {
         org.apache.coyote.Request raw = request.getCoyoteRequest();
         InputBuffer body = raw.getInputBuffer();
-        boolean fromPeer = String.valueOf(request.getDecodedRequestURI())
-                .startsWith(request.getContextPath() + QueueNode.PATH + "/");
-        raw.setInputBuffer(new BoundedBody(raw, body, fromPeer ? MAX_PEER_BODY : MAX_BODY));
+        raw.setInputBuffer(new BoundedBody(raw, body, maxBody(request)));
         try {
             getNext().invoke(request, response);
         } finally {
@@ -94,6 +95,15 @@ final class AdmissionValve extends ValveBase {
             }
             hangUp(request, response);
         }
+    }
+
+    private static long maxBody(Request request) {
+        String path = String.valueOf(request.getDecodedRequestURI());
+        if (path.endsWith(PluginApi.IMPORT)) {
+            // Its reader bounds the memory, and names the line that is too long.
+            return MAX_IMPORT_BODY;
+        }
+        return path.startsWith(request.getContextPath() + QueueNode.PATH + "/") ? MAX_PEER_BODY : MAX_BODY;
     }
 
     /**

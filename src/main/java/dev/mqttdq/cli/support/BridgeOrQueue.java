@@ -7,7 +7,7 @@ import picocli.CommandLine.Parameters;
 /** The argument that names a bridge or a message queue. If both have the name, it means the bridge. */
 public final class BridgeOrQueue {
 
-    @Parameters(paramLabel = "NAME", description = "Name of a bridge or queue.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name of a bridge or queue.")
     String name = "";
 
     @Option(names = "--queue", description = "NAME is a message queue, even if a bridge has that name.")

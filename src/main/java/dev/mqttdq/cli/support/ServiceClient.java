@@ -104,7 +104,21 @@ public final class ServiceClient {
 
     /** Returns a missing node if the response has no content. */
     public JsonNode send(String method, String path, @Nullable String body) {
-        HttpURLConnection http = connect(method, path, body);
+        return read(connect(method, path, Body.ofJson(body)));
+    }
+
+    /** Posts lines of an export. */
+    public JsonNode upload(String path, byte[] lines) {
+        return read(connect("POST", path, new Body("application/x-ndjson", lines)));
+    }
+
+    private record Body(String type, byte[] bytes) {
+        static @Nullable Body ofJson(@Nullable String json) {
+            return json == null ? null : new Body("application/json", json.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private JsonNode read(HttpURLConnection http) {
         try (InputStream response = http.getInputStream()) {
             return http.getResponseCode() == HttpURLConnection.HTTP_NO_CONTENT
                     ? MissingNode.getInstance()
@@ -117,7 +131,8 @@ public final class ServiceClient {
     /** Sends a POST if there is a body, otherwise a GET. */
     public InputStream open(String path, @Nullable String body) {
         try {
-            return connect(body == null ? "GET" : "POST", path, body).getInputStream();
+            return connect(body == null ? "GET" : "POST", path, Body.ofJson(body))
+                    .getInputStream();
         } catch (IOException e) {
             throw unreachable(e);
         }
@@ -138,7 +153,7 @@ public final class ServiceClient {
         }
     }
 
-    private HttpURLConnection request(String method, String path, @Nullable String body) {
+    private HttpURLConnection request(String method, String path, @Nullable Body body) {
         try {
             HttpURLConnection http =
                     (HttpURLConnection) URI.create(base + path).toURL().openConnection();
@@ -159,8 +174,8 @@ public final class ServiceClient {
             }
             if (body != null) {
                 http.setDoOutput(true);
-                http.setRequestProperty("Content-Type", "application/json");
-                http.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
+                http.setRequestProperty("Content-Type", body.type());
+                http.getOutputStream().write(body.bytes());
             }
             return http;
         } catch (IOException | IllegalArgumentException e) {
@@ -178,7 +193,7 @@ public final class ServiceClient {
         return Files.isReadable(generated.file()) && LocalPort.isOfThisMachine(host) ? generated.read() : null;
     }
 
-    private HttpURLConnection connect(String method, String path, @Nullable String body) {
+    private HttpURLConnection connect(String method, String path, @Nullable Body body) {
         HttpURLConnection http = request(method, path, body);
         try {
             if (http.getResponseCode() != HttpURLConnection.HTTP_OK

@@ -6,7 +6,7 @@ import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that select delivered messages by time. */
+/** The options that select messages by time. */
 public final class TimeRange {
 
     @Option(

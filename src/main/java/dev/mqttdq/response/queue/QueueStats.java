@@ -32,6 +32,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param deleted Messages that an operator deleted
  * @param tooOld The part of {@code expired} that {@code data_retention_period} removed
  * @param skippedOutcomes Messages that left without a record in the {@code outcome_queue}
+ * @param exported Messages that an operator removed after saving them in an export
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -56,7 +57,8 @@ public record QueueStats(
         List<QueueFinding> findings,
         long deleted,
         long tooOld,
-        long skippedOutcomes) {
+        long skippedOutcomes,
+        long exported) {
 
     public boolean hasCriticalProblem() {
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));

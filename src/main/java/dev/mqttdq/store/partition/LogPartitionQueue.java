@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * A queue on a {@code PartitionLog}. It turns each call into a request in the {@link Inbox} of the
@@ -175,6 +176,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets) {
+        return submit(content -> offsets.stream().filter(content::isDispatched).collect(Collectors.toSet()));
+    }
+
+    @Override
     public CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement) {
         CompletableFuture<Integer> count = submit(content -> content.settleQueued(offsets, settlement));
         // Otherwise a large deletion would outrun its outcomes.
@@ -227,6 +233,11 @@ final class LogPartitionQueue implements PartitionQueue {
     public void reconfigure(PartitionSettings settings) {
         this.settings = settings;
         inbox.offer(() -> worker.reconfigure(settings));
+    }
+
+    @Override
+    public PartitionSettings settings() {
+        return settings;
     }
 
     @Override

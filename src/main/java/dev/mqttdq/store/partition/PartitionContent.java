@@ -140,6 +140,10 @@ final class PartitionContent {
         return dispatched.size();
     }
 
+    boolean isDispatched(long offset) {
+        return dispatched.get(offset) != null;
+    }
+
     PendingSettlements unrecorded() {
         return unrecorded;
     }

@@ -169,11 +169,9 @@ final class Settlements {
 
     /** A limit drops its messages again at the next start. But an acknowledged or deleted one must not return. */
     void close() {
-        Settlement deleted = Settlement.dropped(DropReason.DELETED);
-        if (waiting.values().stream()
-                .anyMatch(one -> one.dispatched
-                        || one.settlement.equals(deleted)
-                        || one.settlement.equals(Settlement.PUBLISHED))) {
+        List<Settlement> definite = List.of(
+                Settlement.PUBLISHED, Settlement.dropped(DropReason.DELETED), Settlement.dropped(DropReason.EXPORTED));
+        if (waiting.values().stream().anyMatch(one -> one.dispatched || definite.contains(one.settlement))) {
             countSkipped(waiting.size());
             settleUpTo(lastNumber);
         }

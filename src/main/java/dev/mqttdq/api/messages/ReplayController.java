@@ -1,8 +1,11 @@
-package dev.mqttdq.api.rest;
+package dev.mqttdq.api.messages;
+
+import static dev.mqttdq.api.messages.MessageQuery.badRequest;
 
 import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.rest.BridgeRouting;
+import dev.mqttdq.api.rest.MessageJson;
 import dev.mqttdq.bridge.BridgeOperations;
-import dev.mqttdq.config.value.TimeSyntax;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.replay.ReplayProgress;
@@ -21,7 +24,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -187,7 +189,8 @@ class ReplayController {
         MessageJson json = new MessageJson(clock, Integer.MAX_VALUE, MessageJson.isRedactedFor(request));
         return new MessagePage(
                 page.entries().stream().map(json::kept).toList(),
-                page.next() == null ? null : page.next() + "-" + span.end());
+                page.next() == null ? null : page.next() + "-" + span.end(),
+                null);
     }
 
     private static DeliveredMessages.Span span(Replays replays, ReplayRange range, @Nullable String cursor) {
@@ -212,23 +215,8 @@ class ReplayController {
         TopicFilter.problemOf(topic).ifPresent(problem -> {
             throw badRequest("topic " + problem);
         });
-        long from = millis("from", query.from(), 0);
-        long to = millis("to", query.to(), Long.MAX_VALUE);
-        if (from >= to) {
-            throw badRequest("from must be before to");
-        }
-        return new ReplayRange(from, to, new TopicFilter(topic));
-    }
-
-    /** Parses a time by the message clock, which omits steps of the system clock. */
-    private long millis(String name, @Nullable String text, long absent) {
-        try {
-            return text == null || text.isEmpty() ? absent : clock.toStamp(TimeSyntax.time(text, Instant.now(), null));
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " " + e.getMessage(), e);
-        } catch (ArithmeticException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " is too far from the present", e);
-        }
+        MessageQuery.Period period = MessageQuery.Period.parse(query.from(), query.to(), clock);
+        return new ReplayRange(period.fromMillis(), period.toMillis(), new TopicFilter(topic));
     }
 
     private ReplayStatus json(Replays replays) {
@@ -256,9 +244,5 @@ class ReplayController {
                 progress.sent(),
                 progress.delivered(),
                 progress.reason());
-    }
-
-    private static ResponseStatusException badRequest(String reason) {
-        return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason);
     }
 }

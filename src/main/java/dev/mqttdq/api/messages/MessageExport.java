@@ -1,5 +1,6 @@
-package dev.mqttdq.api.rest;
+package dev.mqttdq.api.messages;
 
+import dev.mqttdq.api.rest.MessageJson;
 import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;

@@ -1,0 +1,301 @@
+package dev.mqttdq.api.messages;
+
+import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.RecordSize;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Reads an export: one JSON object on each line, in UTF-8. Blank lines, CRLF, a byte order mark and unknown fields are
+ * ignored. It holds one message in memory. Not thread-safe.
+ */
+final class ExportReader {
+
+    private static final long MAX_EXPIRY_SECONDS = 0xFFFF_FFFFL;
+    private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
+
+    /** JSON writes a control character in six bytes. */
+    private static final int MAX_EXPANSION = 6;
+
+    private static final int MAX_TOKENS = 500_000;
+
+    /** As long as the longest key that the store adds to an imported message, with the ID of a batched stream. */
+    private static final String LONGEST_KEY = Append.replayedKey(Long.MIN_VALUE) + " ".repeat(40);
+
+    /** The line is no complete message of an export. */
+    static final class InvalidLineException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        InvalidLineException(long line, String problem, @Nullable Throwable cause) {
+            super("Line " + line + ": " + problem, cause);
+        }
+    }
+
+    /** The parser and the limit, which are the same for every file. Thread-safe. */
+    static final class Format {
+        private final long maxRecordBytes;
+        private final JsonMapper json;
+
+        Format(long maxRecordBytes) {
+            this.maxRecordBytes = maxRecordBytes;
+            StreamReadConstraints limits = StreamReadConstraints.builder()
+                    .maxStringLength(Math.toIntExact(maxRecordBytes / 3 * 4 + 4))
+                    .maxDocumentLength(MAX_EXPANSION * maxRecordBytes)
+                    .maxTokenCount(MAX_TOKENS)
+                    .build();
+            json = JsonMapper.builder(JsonFactory.builder()
+                            .streamReadConstraints(limits)
+                            .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+                            .build())
+                    .build();
+        }
+    }
+
+    private final Format format;
+    private final Lines lines;
+    private long line;
+
+    /** @param firstLine the number of the input's first line in its file */
+    ExportReader(InputStream input, long firstLine, Format format) {
+        this.format = format;
+        lines = new Lines(input);
+        line = firstLine - 1;
+    }
+
+    /** The line of the last message. */
+    long line() {
+        return line;
+    }
+
+    /** The bytes that precede that line. */
+    long bytesBeforeLine() {
+        return lines.lineStart;
+    }
+
+    /** The next message, with the system time as its arrival; null at the end. */
+    @Nullable
+    ApplicationMessage next() throws IOException, InvalidLineException {
+        while (lines.nextLine()) {
+            line++;
+            JsonNode object = parseLine();
+            if (object != null) {
+                return message(object);
+            }
+        }
+        return null;
+    }
+
+    /** Null for a blank line. */
+    private @Nullable JsonNode parseLine() throws IOException, InvalidLineException {
+        try (JsonParser parser = format.json.createParser(lines)) {
+            // The parser decodes any other encoding through a reader, but lines are split by bytes.
+            if (parser.streamReadInputSource() instanceof Reader) {
+                throw invalid("it is not UTF-8 text");
+            }
+            return parser.nextToken() == null ? null : format.json.readTree(parser);
+        } catch (StreamConstraintsException e) {
+            throw new InvalidLineException(line, tooLarge(), e);
+        } catch (JacksonException e) {
+            if (e instanceof JacksonIOException && lines.failure != null) {
+                throw lines.failure;
+            }
+            // The parser's own message would quote the payload.
+            throw new InvalidLineException(
+                    line, "it is not one complete JSON object; the file is truncated, or is no export", e);
+        }
+    }
+
+    private ApplicationMessage message(JsonNode object) throws InvalidLineException {
+        if (object.path("redacted").booleanValue(false)) {
+            throw invalid("it was exported by an account that may not read payloads");
+        }
+        if (object.path("truncated").booleanValue(false)) {
+            throw invalid("its payload is truncated; use an export, not a list");
+        }
+        String topic = mqttString(object, "topic");
+        if (topic.isEmpty() || topic.chars().anyMatch(c -> c == '+' || c == '#' || c == 0)) {
+            throw invalid("topic must not be empty, or contain +, # or U+0000");
+        }
+        ApplicationMessage message = new ApplicationMessage(
+                topic,
+                payload(object),
+                Qos.of((int) number(object, "qos", 2)),
+                false,
+                time(object),
+                properties(object.path("properties")));
+        if (RecordSize.HEADER_BYTES + RecordSize.bound(message, LONGEST_KEY) > format.maxRecordBytes) {
+            throw invalid(tooLarge());
+        }
+        return message;
+    }
+
+    private String tooLarge() {
+        return "the message exceeds this service's limit of " + format.maxRecordBytes + " bytes; raise its -Xmx";
+    }
+
+    private long time(JsonNode object) throws InvalidLineException {
+        String problem = "time must be a time from 1970 on, such as 2026-01-15T10:00:00Z";
+        try {
+            Instant time = Instant.parse(string(object, "time"));
+            if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
+                throw invalid(problem);
+            }
+            return time.toEpochMilli();
+        } catch (DateTimeException e) {
+            throw new InvalidLineException(line, problem, e);
+        }
+    }
+
+    private byte[] payload(JsonNode object) throws InvalidLineException {
+        return switch (string(object, "encoding")) {
+            case "text" -> string(object, "payload").getBytes(StandardCharsets.UTF_8);
+            case "base64" -> base64(object, "payload");
+            default -> throw invalid("encoding must be text or base64");
+        };
+    }
+
+    private MessageProperties properties(JsonNode given) throws InvalidLineException {
+        if (!given.isMissingNode() && !given.isObject()) {
+            throw invalid("properties must be an object");
+        }
+        if (given.isEmpty()) {
+            return MessageProperties.NONE;
+        }
+        if (given.has("user_properties") && !given.path("user_properties").isArray()) {
+            throw invalid("user_properties must be a list");
+        }
+        List<UserProperty> user = new ArrayList<>();
+        for (JsonNode property : given.path("user_properties")) {
+            user.add(new UserProperty(mqttString(property, "key"), mqttString(property, "value")));
+        }
+        byte[] correlation = given.has("correlation_data") ? base64(given, "correlation_data") : null;
+        if (correlation != null && correlation.length > TopicFilter.MAX_BYTES) {
+            throw invalid("correlation_data exceeds 65535 bytes");
+        }
+        String indicator = "payload_format_indicator";
+        String expiry = "message_expiry_interval";
+        return new MessageProperties(
+                given.has(indicator) ? Integer.valueOf((int) number(given, indicator, 255)) : null,
+                given.has(expiry) ? Long.valueOf(number(given, expiry, MAX_EXPIRY_SECONDS)) : null,
+                given.has("content_type") ? mqttString(given, "content_type") : null,
+                given.has("response_topic") ? mqttString(given, "response_topic") : null,
+                correlation,
+                user);
+    }
+
+    private long number(JsonNode object, String field, long max) throws InvalidLineException {
+        long value = object.path(field).longValue(-1);
+        if (value < 0 || value > max) {
+            throw invalid(field + " must be a number from 0 to " + max);
+        }
+        return value;
+    }
+
+    private byte[] base64(JsonNode object, String field) throws InvalidLineException {
+        try {
+            return Base64.getDecoder().decode(string(object, field));
+        } catch (IllegalArgumentException e) {
+            throw new InvalidLineException(line, field + " must be Base64", e);
+        }
+    }
+
+    private String mqttString(JsonNode object, String field) throws InvalidLineException {
+        String value = string(object, field);
+        if (value.getBytes(StandardCharsets.UTF_8).length > TopicFilter.MAX_BYTES) {
+            throw invalid(field + " exceeds 65535 bytes");
+        }
+        return value;
+    }
+
+    private String string(JsonNode object, String field) throws InvalidLineException {
+        if (!object.path(field).isString()) {
+            throw invalid("it has no text field '" + field + "', so it is no message of an export");
+        }
+        return object.path(field).stringValue();
+    }
+
+    private InvalidLineException invalid(String problem) {
+        return new InvalidLineException(line, problem, null);
+    }
+
+    /** Presents each line, with its line feed, as a stream that ends there. */
+    private static final class Lines extends InputStream {
+        private final InputStream input;
+        private final byte[] buffer = new byte[16 << 10];
+        private int position;
+        private int limit;
+        private long consumed;
+        private long lineStart;
+        private boolean lineEnded;
+
+        /** Tells a failure of the input from the parser's own I/O errors, which are invalid encodings. */
+        private @Nullable IOException failure;
+
+        Lines(InputStream input) {
+            this.input = input;
+        }
+
+        /** The previous line must have been read to its end. */
+        boolean nextLine() throws IOException {
+            lineEnded = false;
+            lineStart = consumed;
+            return fill();
+        }
+
+        private boolean fill() throws IOException {
+            if (position == limit) {
+                position = 0;
+                try {
+                    limit = input.readNBytes(buffer, 0, buffer.length);
+                } catch (IOException e) {
+                    failure = e;
+                    throw e;
+                }
+            }
+            return position < limit;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            if (lineEnded || !fill()) {
+                return -1;
+            }
+            int count = 0;
+            while (count < Math.min(length, limit - position) && !lineEnded) {
+                lineEnded = buffer[position + count++] == '\n';
+            }
+            System.arraycopy(buffer, position, target, offset, count);
+            position += count;
+            consumed += count;
+            return count;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package dev.mqttdq.api.messages;
+
+import dev.mqttdq.config.value.TimeSyntax;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.store.catalog.MessageClock;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.util.StringUtils;
+import org.springframework.web.server.ResponseStatusException;
+
+/**
+ * The query parameters that select messages.
+ *
+ * @param snapshot a {@link Snapshot}, whose period replaces {@code from} and {@code to}
+ */
+record MessageQuery(
+        @Nullable String state,
+        @Nullable String topic,
+        @Nullable String from,
+        @Nullable String to,
+        @Nullable String contains,
+        @Nullable String snapshot,
+        @Nullable String cursor) {
+
+    String stateName() {
+        return StringUtils.hasLength(state) ? state : "waiting";
+    }
+
+    Set<MessageState> states() {
+        return switch (stateName()) {
+            case "waiting" -> EnumSet.of(MessageState.WAITING);
+            case "dead" -> EnumSet.of(MessageState.DEAD);
+            case "delivered" -> EnumSet.of(MessageState.DELIVERED);
+            case "all" -> EnumSet.allOf(MessageState.class);
+            default -> throw badRequest("state must be waiting, dead, delivered or all");
+        };
+    }
+
+    MessageQuery ofDeadLetters() {
+        return new MessageQuery("dead", topic, from, to, contains, snapshot, cursor);
+    }
+
+    /** Whether it selects by more than the state and the topic. */
+    boolean isNarrowed() {
+        return StringUtils.hasLength(from) || StringUtils.hasLength(to) || StringUtils.hasLength(contains);
+    }
+
+    TopicFilter filter() {
+        try {
+            return new TopicFilter(Objects.requireNonNullElse(topic, "#"));
+        } catch (IllegalArgumentException e) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
+        }
+    }
+
+    /** Stamps of the message clock; the end is exclusive. */
+    record Period(long fromMillis, long toMillis) {
+
+        static final Period ALWAYS = new Period(0, Long.MAX_VALUE);
+
+        static Period parse(@Nullable String from, @Nullable String to, MessageClock clock) {
+            Period period = new Period(stamp("from", from, 0, clock), stamp("to", to, Long.MAX_VALUE, clock));
+            if (period.fromMillis >= period.toMillis) {
+                throw badRequest("from must be before to");
+            }
+            return period;
+        }
+
+        boolean contains(long millis) {
+            return equals(ALWAYS) || (fromMillis <= millis && millis < toMillis);
+        }
+
+        /** Parses a time by the message clock, which omits steps of the system clock. */
+        private static long stamp(String name, @Nullable String text, long absent, MessageClock clock) {
+            try {
+                return StringUtils.hasLength(text) ? clock.toStamp(TimeSyntax.time(text, Instant.now(), null)) : absent;
+            } catch (IllegalArgumentException e) {
+                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " " + e.getMessage(), e);
+            } catch (ArithmeticException e) {
+                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " is too far from the present", e);
+            }
+        }
+    }
+
+    static ResponseStatusException badRequest(String reason) {
+        return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason);
+    }
+}

@@ -1,0 +1,238 @@
+package dev.mqttdq.api.messages;
+
+import dev.mqttdq.api.messages.MessageQuery.Period;
+import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.replay.DeliveredMessages;
+import dev.mqttdq.store.Append;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.StoredMessages;
+import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Place;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Searches several partitions at once, and merges them by arrival time. Each partition keeps its own order, so a
+ * message that was stored late, such as a resent one, comes late. Belongs to one request.
+ */
+final class MessageSearch {
+
+    private static final int READ_AT_ONCE = 500;
+
+    /** For all partitions together, and again for the results of one call. */
+    private static final long MAX_BYTES = 4L << 20;
+
+    /**
+     * One partition to search.
+     *
+     * @param index the partition's part of a message ID
+     * @param end the first offset that is not searched
+     */
+    record Source(MessageState state, int index, PartitionQueue partition, long first, long end) {}
+
+    /** @param text the UTF-8 text that the payload must contain */
+    record Filter(TopicFilter topic, Period period, String text) {
+
+        boolean selectsAll() {
+            return allTopics() && period.equals(Period.ALWAYS) && text.isEmpty();
+        }
+
+        /** Here "#" means all messages, although in MQTT it excludes topics that start with "$". */
+        private boolean allTopics() {
+            return topic.value().equals("#");
+        }
+    }
+
+    record Match(Source source, Found found, long arrivalMillis) {}
+
+    private final Filter filter;
+
+    /** The text with one character for each byte, so that a payload needs no decoding. */
+    private final String textBytes;
+
+    private final List<Lane> lanes = new ArrayList<>();
+    private final long bytesPerLane;
+    private long scanned;
+
+    /** @param cursor of an earlier search in the same sources; null to begin */
+    MessageSearch(List<Source> sources, Filter filter, @Nullable String cursor) {
+        this.filter = filter;
+        textBytes = latin1(filter.text.getBytes(StandardCharsets.UTF_8));
+        bytesPerLane = MAX_BYTES / Math.max(4, sources.size());
+        if (cursor == null) {
+            for (int number = 0; number < sources.size(); number++) {
+                lanes.add(new Lane(number, sources.get(number), sources.get(number).first));
+            }
+            return;
+        }
+        int previous = -1;
+        for (String text : cursor.split("[.]", -1)) {
+            Place place = Place.of(text);
+            if (place == null || place.partition() <= previous) {
+                throw MessageQuery.badRequest("cursor must be the cursor of a previous response");
+            }
+            previous = place.partition();
+            if (previous < sources.size()) {
+                lanes.add(new Lane(previous, sources.get(previous), place.offset()));
+            }
+        }
+    }
+
+    /**
+     * The next matches. There can be none before the end.
+     *
+     * @param maxScanned ends the call once {@link #scanned} has reached it
+     */
+    List<Match> next(int limit, long maxScanned) {
+        List<Match> found = new ArrayList<>();
+        long bytes = 0;
+        for (Lane lane = oldest(); lane != null; lane = oldest()) {
+            if (lane.matches.isEmpty()) {
+                // A partition that has not been read in this request could precede all others.
+                if (scanned >= maxScanned && lane.isStarted()) {
+                    break;
+                }
+                lane.read();
+            } else if (found.size() == limit || bytes >= MAX_BYTES) {
+                break;
+            } else {
+                Match match = lane.take();
+                if (match != null) {
+                    found.add(match);
+                    bytes += match.found.stored().message().weight();
+                }
+            }
+        }
+        return found;
+    }
+
+    /** The number of messages that were read so far. */
+    long scanned() {
+        return scanned;
+    }
+
+    /** The next offset of each partition that is not finished; null at the end. */
+    @Nullable
+    String cursor() {
+        if (oldest() == null) {
+            return null;
+        }
+        return lanes.stream()
+                .filter(lane -> !lane.isFinished() || lane.source.state != MessageState.WAITING)
+                .map(lane -> new Place(lane.number, lane.nextOffset()).toString())
+                .collect(Collectors.joining("."));
+    }
+
+    private @Nullable Lane oldest() {
+        Lane oldest = null;
+        for (Lane lane : lanes) {
+            if (!lane.isFinished() && (oldest == null || lane.arrivalMillis() < oldest.arrivalMillis())) {
+                oldest = lane;
+            }
+        }
+        return oldest;
+    }
+
+    private boolean selects(ApplicationMessage message, long arrivalMillis) {
+        if (!filter.period.contains(arrivalMillis)) {
+            return false;
+        }
+        boolean topicMatches = filter.allTopics() || filter.topic.matches(message.topic());
+        return topicMatches && (textBytes.isEmpty() || latin1(message.payload()).contains(textBytes));
+    }
+
+    private static String latin1(byte[] bytes) {
+        return new String(bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    /** @param stored null for a large message, which is read again in its turn, so that only one is in memory */
+    private record Pending(
+            long offset, long arrivalMillis, @Nullable StoredMessage stored) {}
+
+    /** The progress in one source. */
+    private final class Lane {
+        final int number;
+        final Source source;
+        final Deque<Pending> matches = new ArrayDeque<>();
+        private long unread;
+        private long lastArrivalMillis = Long.MIN_VALUE;
+        private boolean exhausted;
+
+        Lane(int number, Source source, long unread) {
+            this.number = number;
+            this.source = source;
+            this.unread = unread;
+        }
+
+        boolean isStarted() {
+            return lastArrivalMillis != Long.MIN_VALUE;
+        }
+
+        boolean isFinished() {
+            return exhausted && matches.isEmpty();
+        }
+
+        long nextOffset() {
+            return matches.isEmpty() ? unread : matches.getFirst().offset;
+        }
+
+        long arrivalMillis() {
+            return matches.isEmpty() ? lastArrivalMillis : matches.getFirst().arrivalMillis;
+        }
+
+        void read() {
+            List<StoredMessage> read =
+                    StoredMessages.answer(source.partition.search(filter.topic, unread, READ_AT_ONCE, bytesPerLane));
+            scanned += read.size();
+            for (StoredMessage stored : read) {
+                if (stored.offset() >= source.end) {
+                    unread = source.end;
+                    break;
+                }
+                unread = stored.offset() + 1;
+                lastArrivalMillis = arrivalOf(stored);
+                if (selects(stored.message(), lastArrivalMillis)) {
+                    boolean large = stored.message().weight() > bytesPerLane;
+                    matches.add(new Pending(stored.offset(), lastArrivalMillis, large ? null : stored));
+                }
+            }
+            exhausted = read.isEmpty() || unread >= source.end;
+            if (exhausted && source.state == MessageState.WAITING) {
+                // A message that has left this partition before it was read is at the end of another source.
+                lanes.stream()
+                        .filter(other -> other.source.state != MessageState.WAITING)
+                        .forEach(other -> other.exhausted = false);
+            }
+        }
+
+        private long arrivalOf(StoredMessage stored) {
+            return switch (source.state) {
+                case WAITING -> Append.originalArrival(stored);
+                case DEAD -> stored.message().arrivedAtMillis();
+                case DELIVERED -> DeliveredMessages.entry(stored).message().arrivedAtMillis();
+            };
+        }
+
+        /** Null if the message has left its partition. */
+        @Nullable
+        Match take() {
+            Pending next = matches.removeFirst();
+            StoredMessage stored = next.stored;
+            if (stored == null) {
+                List<StoredMessage> again = StoredMessages.answer(source.partition.browse(next.offset, 1, 1));
+                if (again.isEmpty() || again.get(0).offset() != next.offset) {
+                    return null;
+                }
+                stored = again.get(0);
+            }
+            return new Match(source, new Found(new Place(source.index, next.offset), stored), next.arrivalMillis);
+        }
+    }
+}

@@ -1,0 +1,441 @@
+package dev.mqttdq.api.messages;
+
+import static dev.mqttdq.api.messages.MessageQuery.badRequest;
+
+import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.messages.Selection.Progress;
+import dev.mqttdq.api.rest.BridgeRouting;
+import dev.mqttdq.api.rest.MessageJson;
+import dev.mqttdq.api.rest.QueueRouting;
+import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.egress.deadletter.QueueContents;
+import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.replay.DeliveredMessages;
+import dev.mqttdq.replay.Replays;
+import dev.mqttdq.response.Deleted;
+import dev.mqttdq.response.MessagePage;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.messages.Counted;
+import dev.mqttdq.response.messages.Imported;
+import dev.mqttdq.response.messages.Resent;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.StoredMessages;
+import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Place;
+import dev.mqttdq.store.catalog.MessageClock;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.StringUtils;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The stored messages of a bridge or message queue on this instance. A search changes nothing, and reads a bounded
+ * amount for each page. A deletion or resend affects no message that is stored after its {@link Snapshot}.
+ */
+abstract class MessagesController {
+
+    @RestController
+    @RequestMapping(PluginApi.BASE + "/bridges/{name}/messages")
+    static class OfBridges extends MessagesController {
+
+        private final BridgeRouting routing;
+        private final BridgeOperations bridges;
+
+        OfBridges(
+                BridgeOperations bridges,
+                MessageExport export,
+                MessageImport imports,
+                MessageClock clock,
+                BridgeRouting routing) {
+            super(bridges::contents, export, imports, clock);
+            this.routing = routing;
+            this.bridges = bridges;
+        }
+
+        @Override
+        ToIntFunction<List<Found>> cancellation(String name) {
+            throw badRequest("inflight applies only to message queues; pause a bridge to delete all its messages");
+        }
+
+        @Override
+        @Nullable
+        DeliveredMessages kept(String name) {
+            return bridges.replays(name).map(Replays::delivered).orElse(null);
+        }
+
+        @Override
+        String nothingKeptNotice() {
+            return "Delivered messages cannot be found, because this bridge has no queue.keep_delivered.";
+        }
+
+        @Override
+        @Nullable
+        Function<String, JsonNode> owner(String name, HttpServletRequest request) {
+            return routing.isHere(name, request) ? null : path -> routing.read(name, "/bridges/" + path, request);
+        }
+    }
+
+    @RestController
+    @RequestMapping(PluginApi.ROOT + "/queue/{name}/messages")
+    static class OfQueues extends MessagesController {
+
+        private final QueueRouting routing;
+        private final MessageQueues queues;
+
+        OfQueues(
+                MessageQueues queues,
+                MessageExport export,
+                MessageImport imports,
+                MessageClock clock,
+                QueueRouting routing) {
+            super(queues::contents, export, imports, clock);
+            this.routing = routing;
+            this.queues = queues;
+        }
+
+        @Override
+        ToIntFunction<List<Found>> cancellation(String name) {
+            return queues.contents(name)::cancel;
+        }
+
+        @Override
+        @Nullable
+        DeliveredMessages kept(String name) {
+            return null;
+        }
+
+        @Override
+        String nothingKeptNotice() {
+            return "Delivered messages cannot be found, because a queue keeps none. An outcome_queue records them.";
+        }
+
+        @Override
+        @Nullable
+        Function<String, JsonNode> owner(String name, HttpServletRequest request) {
+            return routing.isHere(name, request) ? null : path -> routing.read(name, "/queue/" + path, request);
+        }
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(MessagesController.class);
+    private static final int MAX_PAGE_SIZE = 1_000;
+    private static final int SHOWN_BYTES = 4 << 10;
+    private static final long MAX_BATCH_BYTES = 4L << 20;
+    private static final String UNLIMITED = "" + Long.MAX_VALUE;
+
+    private final Function<String, QueueContents> contents;
+    private final MessageExport export;
+    private final MessageImport imports;
+    private final MessageClock clock;
+
+    private MessagesController(
+            Function<String, QueueContents> contents, MessageExport export, MessageImport imports, MessageClock clock) {
+        this.contents = contents;
+        this.export = export;
+        this.imports = imports;
+        this.clock = clock;
+    }
+
+    /** Deletes messages that are in flight, and counts them. */
+    abstract ToIntFunction<List<Found>> cancellation(String name);
+
+    /** Null if it keeps no delivered messages. */
+    abstract @Nullable DeliveredMessages kept(String name);
+
+    abstract String nothingKeptNotice();
+
+    /** Reads a path that begins with the name from the owner; null if that is this instance. */
+    abstract @Nullable Function<String, JsonNode> owner(String name, HttpServletRequest request);
+
+    @GetMapping
+    ResponseEntity<MessagePage> list(
+            @PathVariable String name,
+            MessageQuery query,
+            @RequestParam(defaultValue = "100") int limit,
+            @RequestParam(defaultValue = "start") String payload,
+            HttpServletRequest request) {
+        Selection selection = select(name, query, request);
+        MessagePages pages = pages(selection, query, payload.equals("full"), request);
+        String notice = query.states().contains(MessageState.DELIVERED) ? notice(name, selection) : null;
+        return PluginApi.json(pages.next(Math.max(1, Math.min(limit, MAX_PAGE_SIZE)), notice));
+    }
+
+    private MessagePages pages(
+            Selection selection, MessageQuery query, boolean fullPayload, HttpServletRequest request) {
+        MessageJson json = new MessageJson(
+                clock, fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES, MessageJson.isRedactedFor(request));
+        return new MessagePages(
+                selection.search(), json, !fullPayload || query.states().size() > 1);
+    }
+
+    /** Null if every message of the period that was delivered has a copy. */
+    private @Nullable String notice(String name, Selection selection) {
+        DeliveredMessages kept = kept(name);
+        if (kept == null) {
+            return nothingKeptNotice();
+        }
+        long completeFrom = StoredMessages.answer(kept.completeFromMillis());
+        if (selection.period().fromMillis() >= completeFrom) {
+            return null;
+        }
+        return "Messages that were delivered before " + clock.toWallTime(completeFrom)
+                + " cannot be found, because queue.keep_delivered has no copies of them.";
+    }
+
+    @GetMapping("/count")
+    ResponseEntity<Counted> count(
+            @PathVariable String name,
+            MessageQuery query,
+            @RequestParam(name = "max_scanned", defaultValue = UNLIMITED) long maxScanned,
+            HttpServletRequest request) {
+        Selection selection = select(name, query, request);
+        Progress counted = selection.count(maxScanned);
+        return PluginApi.json(new Counted(counted.count(), selection.snapshot().toString(), counted.cursor()));
+    }
+
+    /** @param tag ends the file name, by which the web UI recognizes its download */
+    @GetMapping("/export")
+    void export(
+            @PathVariable String name,
+            MessageQuery query,
+            @RequestParam(defaultValue = "") String tag,
+            HttpServletRequest request,
+            HttpServletResponse response)
+            throws IOException {
+        if (!tag.matches("\\w{0,32}")) {
+            throw badRequest("tag must be up to 32 letters and digits");
+        }
+        Function<String, JsonNode> owner = owner(name, request);
+        MessageExport.Pages pages;
+        if (owner == null) {
+            // Bound to one store, so that a rebuild aborts the export instead of continuing in another.
+            Selection selection = select(name, query, request);
+            selection.snapshot();
+            MessagePages local = pages(selection, query, true, request);
+            pages = cursor -> local.next(MAX_PAGE_SIZE, null);
+        } else {
+            pages = cursor -> Responses.read(owner.apply(pagePath(name, query, cursor)), MessagePage.class);
+        }
+        String fileName = name + "-" + query.stateName() + (tag.isEmpty() ? "" : "-" + tag) + ".ndjson";
+        export.stream(fileName, pages, request, response);
+        if (query.snapshot() != null) {
+            // Proves the end to a client that goes on to remove the messages, because a proxy can hide an abort.
+            response.getOutputStream().write('\n');
+        }
+    }
+
+    private static String pagePath(String name, MessageQuery query, @Nullable String cursor) {
+        return encode(name) + "/messages?payload=full&limit=" + MAX_PAGE_SIZE
+                + parameter("state", query.state())
+                + parameter("topic", query.topic())
+                + parameter("from", query.from())
+                + parameter("to", query.to())
+                + parameter("contains", query.contains())
+                + parameter("snapshot", query.snapshot())
+                + parameter("cursor", cursor);
+    }
+
+    private static String parameter(String name, @Nullable String value) {
+        return value == null ? "" : "&" + name + "=" + encode(value);
+    }
+
+    private static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    /** The servlet container would consume a form, which is the default type of curl, as parameters. */
+    @PostMapping("/import")
+    ResponseEntity<Imported> importPart(
+            @PathVariable String name,
+            @RequestParam(name = "first_line", defaultValue = "1") long firstLine,
+            @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
+            HttpServletRequest request)
+            throws IOException, InterruptedException {
+        if (String.valueOf(request.getContentType()).contains("form")) {
+            throw new ResponseStatusException(
+                    HttpStatus.UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/x-ndjson");
+        }
+        return PluginApi.json(imports.run(request.getInputStream(), firstLine, contents.apply(name), dryRun));
+    }
+
+    /** Adds dead letters to the end of the queue again. */
+    @PostMapping("/resend")
+    ResponseEntity<Resent> resend(
+            @PathVariable String name,
+            MessageQuery query,
+            @RequestParam(required = false) @Nullable List<String> id,
+            @RequestParam(name = "max_scanned", defaultValue = UNLIMITED) long maxScanned,
+            HttpServletRequest request) {
+        QueueContents messages = contents.apply(name);
+        requireOneSelector(id, query);
+        Progress resent;
+        if (id == null) {
+            resent = select(name, query.ofDeadLetters(), request).forEach(messages::resend, maxScanned);
+        } else {
+            resent = forIds(messages.deadLetters().messages(), id, messages::resend);
+        }
+        log.info("{}: {} dead letters resent by an operator", name, resent.count());
+        return PluginApi.json(new Resent(resent.count(), resent.cursor()));
+    }
+
+    /** @param exported whether the client has saved an export of the snapshot */
+    @DeleteMapping
+    ResponseEntity<Deleted> delete(
+            @PathVariable String name,
+            MessageQuery query,
+            @RequestParam(required = false) @Nullable List<String> id,
+            @RequestParam(defaultValue = "false") boolean inflight,
+            @RequestParam(defaultValue = "false") boolean exported,
+            @RequestParam(name = "max_scanned", defaultValue = UNLIMITED) long maxScanned,
+            HttpServletRequest request) {
+        String state = query.stateName();
+        StoredMessages messages = switch (state) {
+            case "waiting" -> contents.apply(name).waiting();
+            case "dead" -> contents.apply(name).deadLetters().messages();
+            default -> throw badRequest("state must be waiting or dead");
+        };
+        requireOneSelector(id, query);
+        if (inflight && state.equals("dead")) {
+            throw badRequest("inflight cannot be combined with dead letters");
+        }
+        // Its second pass must cover the same messages as the first.
+        if (inflight && (exported || maxScanned != Long.MAX_VALUE)) {
+            throw badRequest("inflight cannot be combined with exported or max_scanned");
+        }
+        if (exported && query.snapshot() == null) {
+            throw badRequest("exported requires the snapshot of the export");
+        }
+        ToIntFunction<List<Found>> cancel = inflight ? cancellation(name) : null;
+        DropReason reason = exported ? DropReason.EXPORTED : DropReason.DELETED;
+        Deletion deletion = new Deletion(messages, id, id == null ? select(name, query, request) : null, maxScanned);
+        // The waiting ones go first, because a cancellation dispatches the next message of its group.
+        Progress waiting = deletion.pass(
+                found -> messages.delete(found.stream().map(Found::place).toList(), reason));
+        long cancelled =
+                cancel != null && deletion.skipped > 0 ? deletion.pass(cancel).count() : 0;
+        Deleted result = new Deleted(
+                waiting.count() + cancelled, cancelled, deletion.skipped, deletion.topics, waiting.cursor());
+        if (exported) {
+            log.info("{}: {} messages ({}) removed after their export", name, result.deleted(), state);
+        } else {
+            log.warn("{}: {} messages ({}) deleted by an operator", name, result.deleted(), state);
+        }
+        if (result.inflight() > 0) {
+            log.warn(
+                    "{}: {} of the deleted messages were in flight; their consumers may already have them",
+                    name,
+                    result.inflight());
+        }
+        return PluginApi.json(result);
+    }
+
+    /** The selection of one request to delete, and its results. */
+    private static final class Deletion {
+        private final StoredMessages messages;
+        private final @Nullable List<String> ids;
+        private final @Nullable Selection selection;
+        private final long maxScanned;
+        final Map<String, String> topics = new LinkedHashMap<>();
+
+        /** In the last pass. */
+        long skipped;
+
+        /** Either the IDs or the selection is null. */
+        Deletion(StoredMessages messages, @Nullable List<String> ids, @Nullable Selection selection, long maxScanned) {
+            this.messages = messages;
+            this.ids = ids;
+            this.selection = selection;
+            this.maxScanned = maxScanned;
+        }
+
+        Progress pass(ToIntFunction<List<Found>> delete) {
+            skipped = 0;
+            ToIntFunction<List<Found>> counting = found -> {
+                int deleted = delete.applyAsInt(found);
+                skipped += found.size() - deleted;
+                return deleted;
+            };
+            if (selection != null) {
+                return selection.forEach(counting, maxScanned);
+            }
+            return forIds(messages, Objects.requireNonNull(ids), batch -> {
+                int before = topics.size();
+                for (Found one : batch) {
+                    if (counting.applyAsInt(List.of(one)) > 0) {
+                        topics.put(
+                                one.place().toString(), one.stored().message().topic());
+                    }
+                }
+                return topics.size() - before;
+            });
+        }
+    }
+
+    private Selection select(String name, MessageQuery query, HttpServletRequest request) {
+        if (StringUtils.hasLength(query.contains()) && MessageJson.isRedactedFor(request)) {
+            throw new ResponseStatusException(
+                    HttpStatus.FORBIDDEN, "This account may not read payloads, so it cannot search in them");
+        }
+        return new Selection(query, contents.apply(name), kept(name), clock);
+    }
+
+    private static void requireOneSelector(@Nullable List<String> ids, MessageQuery query) {
+        if ((ids == null) == (query.topic() == null)) {
+            throw badRequest("Specify either topic or one or more id parameters");
+        }
+        if (ids != null && (query.isNarrowed() || query.snapshot() != null)) {
+            throw badRequest("id cannot be combined with from, to, contains or snapshot");
+        }
+    }
+
+    /** Applies an action, in batches, to those of the messages that exist. */
+    private static Progress forIds(StoredMessages messages, List<String> ids, ToIntFunction<List<Found>> action) {
+        List<Found> batch = new ArrayList<>();
+        long bytes = 0;
+        long count = 0;
+        for (Place place :
+                ids.stream().map(MessagesController::place).distinct().toList()) {
+            Found found = messages.get(place).orElse(null);
+            if (found != null) {
+                batch.add(found);
+                bytes += found.stored().message().weight();
+            }
+            if (bytes >= MAX_BATCH_BYTES) {
+                count += action.applyAsInt(batch);
+                batch = new ArrayList<>();
+                bytes = 0;
+            }
+        }
+        return new Progress(count + action.applyAsInt(batch), null);
+    }
+
+    private static Place place(String text) {
+        Place place = Place.of(text);
+        if (place == null) {
+            throw badRequest("'" + text + "' is not a valid message ID");
+        }
+        return place;
+    }
+}

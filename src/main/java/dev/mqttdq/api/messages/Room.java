@@ -1,0 +1,80 @@
+package dev.mqttdq.api.messages;
+
+import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.MessageGroups;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.store.GroupBacklog;
+import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.store.RecordSize;
+import dev.mqttdq.store.StoredMessages;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What an import can add to a partition without making it drop a message. Belongs to one request. */
+final class Room {
+
+    /** An upper bound of the key that a bridge adds. */
+    private static final int KEY_BYTES = 128;
+
+    private final PartitionQueue partition;
+    private final PartitionSettings settings;
+    private final @Nullable String failure;
+    private final Map<String, Long> groupSizes = new HashMap<>();
+    private long messages;
+    private long recordBytes;
+    private long fileBytes;
+
+    /** No imported message may be on its way to the partition. */
+    Room(PartitionQueue partition) {
+        this.partition = partition;
+        settings = partition.settings();
+        PartitionSnapshot now = partition.snapshot();
+        failure = now.broken() ? "it cannot store: " + now.problem() : null;
+        messages = settings.limits().maxMessages() - now.messages();
+        recordBytes = settings.limits().maxMessageBytes() - now.liveBytes();
+        // The last eighth is for the overhead of the files, and for the messages that arrive meanwhile.
+        fileBytes = settings.maxTotalBytes() / 8 * 7 - now.diskShare();
+    }
+
+    /** Reserves room for a message. Returns null, or else the limit that it would exceed. */
+    @Nullable
+    String claim(ApplicationMessage message) {
+        if (failure != null) {
+            return failure;
+        }
+        long bytes = RecordSize.HEADER_BYTES + RecordSize.bound(message, null);
+        messages--;
+        recordBytes -= bytes;
+        fileBytes -= bytes + KEY_BYTES;
+        if (messages < 0) {
+            return "it has reached limits.max_message_count";
+        }
+        if (recordBytes < 0) {
+            return "it has reached limits.max_message_bytes";
+        }
+        if (fileBytes < 0) {
+            return "a partition is close to queue.max_total_bytes";
+        }
+        if (settings.groupLevels() == 0 || settings.limits().maxGroupMessages() == Long.MAX_VALUE) {
+            return null;
+        }
+        String group = MessageGroups.of(message.topic(), settings.groupLevels());
+        long size = groupSizes.computeIfAbsent(group, this::sizeOf) + 1;
+        groupSizes.put(group, size);
+        if (size > settings.limits().maxGroupMessages()) {
+            return "group " + Printable.of(group) + " has reached limits.max_group_message_count";
+        }
+        return null;
+    }
+
+    private long sizeOf(String group) {
+        return StoredMessages.answer(partition.groups(new GroupQuery(group, "", GroupQuery.Order.NAME, 1))).stream()
+                .filter(first -> first.group().equals(group))
+                .mapToLong(GroupBacklog::messages)
+                .sum();
+    }
+}

@@ -1,0 +1,155 @@
+package dev.mqttdq.cli.messages;
+
+import dev.mqttdq.cli.support.BridgeOrQueue;
+import dev.mqttdq.cli.support.CommandFailure;
+import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.Responses;
+import dev.mqttdq.response.messages.Imported;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Sends the file twice, in parts: the service first checks all of them, and then stores them. */
+@Command(name = "import", description = "Store the messages of an export in a bridge or queue.")
+final class ImportMessagesCommand implements Callable<Integer> {
+
+    /** Live messages wait while a part is written, and an interruption duplicates up to one part. */
+    private static final int PART_BYTES = 1 << 20;
+
+    private final Terminal terminal;
+
+    @Mixin
+    ServiceClient.Address address = new ServiceClient.Address();
+
+    @Mixin
+    BridgeOrQueue target = new BridgeOrQueue();
+
+    @Parameters(index = "1", paramLabel = "FILE", description = "An export; with gzip if it ends in .gz.")
+    Path file = Path.of("");
+
+    @Option(names = "--from-line", paramLabel = "N", description = "Continue an import that has stopped.")
+    long fromLine = 1;
+
+    private long messages;
+    private long imported;
+    private long expired;
+
+    /** The first line that is not known to be stored. A shutdown hook reads it. */
+    private volatile long nextLine;
+
+    ImportMessagesCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    @Override
+    public Integer call() {
+        if (fromLine < 1) {
+            throw new CommandFailure(ExitCode.USAGE, "--from-line must be at least 1.");
+        }
+        if (!Files.isRegularFile(file)) {
+            throw new CommandFailure(
+                    ExitCode.INVALID, file + " does not exist, or is no regular file that can be read twice.");
+        }
+        ServiceClient service = address.client(terminal);
+        String path = target.path(service) + "/messages/import?first_line=";
+        check(service, path);
+        store(service, path);
+        terminal.out().println("Imported " + imported + " of " + messages + " messages.");
+        if (imported + expired != messages) {
+            throw new CommandFailure(ExitCode.INVALID, file + " has changed during the import.");
+        }
+        if (expired > 0) {
+            terminal.err().println(skipped());
+            return ExitCode.REMAINS;
+        }
+        return ExitCode.OK;
+    }
+
+    private void check(ServiceClient service, String path) {
+        Progress progress = new Progress(terminal, "Checking");
+        try {
+            // Finds a wrong name or account even if the file is empty.
+            service.upload(path + "1&dry_run=true", new byte[0]);
+            forEachPart(part -> {
+                messages += send(service, path + part.firstLine() + "&dry_run=true", part)
+                        .imported();
+                progress.report(messages);
+            });
+        } catch (CommandFailure e) {
+            throw new CommandFailure(e.exitCode(), e.getMessage() + "\nNothing was imported.", e);
+        }
+    }
+
+    private void store(ServiceClient service, String path) {
+        nextLine = fromLine;
+        Thread onSignal = new Thread(() -> terminal.err().println("Interrupted. " + continuation()), "import-signal");
+        Runtime.getRuntime().addShutdownHook(onSignal);
+        try {
+            forEachPart(part -> {
+                nextLine = part.firstLine();
+                // With the line, this also helps after a kill or a power failure of this command.
+                if (nextLine > fromLine) {
+                    terminal.err()
+                            .println("Importing: " + imported + " of " + messages + " messages, next line " + nextLine);
+                }
+                Imported result = send(service, path + part.firstLine(), part);
+                imported += result.imported();
+                expired += result.expired();
+                if (result.nextLine() != null) {
+                    nextLine = result.nextLine();
+                    throw new CommandFailure(
+                            ExitCode.REMAINS,
+                            "Stopped before " + target.name() + " would drop messages: "
+                                    + Terminal.printable(String.valueOf(result.problem()))
+                                    + ". Wait until it has delivered some, or raise the limit.");
+                }
+            });
+        } catch (CommandFailure e) {
+            String result =
+                    "\nImported " + imported + " of " + messages + " messages. " + (expired > 0 ? skipped() + " " : "");
+            throw new CommandFailure(e.exitCode(), e.getMessage() + result + continuation(), e);
+        } finally {
+            Runtime.getRuntime().removeShutdownHook(onSignal);
+        }
+    }
+
+    private String continuation() {
+        return "To continue, repeat the command with --from-line=" + nextLine;
+    }
+
+    private String skipped() {
+        return "Skipped " + expired + " that have expired, or are older than queue.max_age or data_retention_period.";
+    }
+
+    private static Imported send(ServiceClient service, String path, FileParts.Part part) {
+        return Responses.read(service.upload(path, part.bytes()), Imported.class);
+    }
+
+    private void forEachPart(Consumer<FileParts.Part> action) {
+        FileParts parts = null;
+        try (InputStream input = ExportFile.read(file)) {
+            // A part is copied several times on its way.
+            parts = new FileParts(
+                    input, PART_BYTES, Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 8));
+            if (!parts.skipTo(fromLine)) {
+                throw new CommandFailure(ExitCode.USAGE, file + " ends before line " + fromLine + ".");
+            }
+            for (FileParts.Part part = parts.next(); part != null; part = parts.next()) {
+                action.accept(part);
+            }
+        } catch (IOException e) {
+            long line = parts == null ? 1 : parts.line();
+            throw new CommandFailure(
+                    ExitCode.INVALID, "Cannot read " + file + " at line " + line + ": " + ExportFile.cause(e) + ".", e);
+        }
+    }
+}

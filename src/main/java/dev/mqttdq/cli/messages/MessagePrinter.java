@@ -1,0 +1,143 @@
+package dev.mqttdq.cli.messages;
+
+import dev.mqttdq.cli.support.CommandFailure;
+import dev.mqttdq.cli.support.ExitCode;
+import dev.mqttdq.cli.support.Formats;
+import dev.mqttdq.cli.support.Json;
+import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.Responses;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/** Prints the result of a search. Rows appear as they are found, because a search can take long. Not thread-safe. */
+final class MessagePrinter {
+
+    private static final int MAX_LIMIT = 10_000;
+    private static final int PAGE_SIZE = 1_000;
+    private static final int SHOWN_CHARACTERS = 60;
+
+    enum Columns {
+        LIST,
+        FIND;
+
+        List<String> header() {
+            if (this == LIST) {
+                return List.of("ID", "TIME", "QOS", "BYTES", "TOPIC", "REASON");
+            }
+            return List.of("TIME", "TOPIC", "STATE", "DETAIL", "PAYLOAD");
+        }
+
+        List<String> row(MessageView message) {
+            if (this == LIST) {
+                return Formats.cells(
+                        message.id(), message.time(), message.qos(), message.size(), message.topic(), message.reason());
+            }
+            return Formats.cells(message.time(), message.topic(), message.state(), detail(message), preview(message));
+        }
+    }
+
+    private final Terminal terminal;
+    private final MessagesCommand.Output output;
+    private final Columns columns;
+
+    /** Only grows, so that later rows stay aligned where they can. Empty until the header is printed. */
+    private int[] widths = {};
+
+    MessagePrinter(Terminal terminal, MessagesCommand.Output output, Columns columns) {
+        if (output.limit < 1 || output.limit > MAX_LIMIT) {
+            throw new CommandFailure(ExitCode.USAGE, "--limit must be 1 to 10000. Use 'messages export' for more.");
+        }
+        this.terminal = terminal;
+        this.output = output;
+        this.columns = columns;
+    }
+
+    void print(MessageSelection selection, String query) {
+        ServiceClient service = selection.address.client(terminal);
+        String path = selection.path(service) + query + "&limit=" + Math.min(PAGE_SIZE, output.limit + 1);
+        List<JsonNode> shown = new ArrayList<>();
+        long found = 0;
+        String cursor = null;
+        JsonNode page;
+        do {
+            page = service.get(path + MessageSelection.cursor(cursor));
+            List<JsonNode> messages = page.path("messages")
+                    .valueStream()
+                    .limit(output.limit - found)
+                    .toList();
+            found += page.path("messages").size();
+            if (output.json) {
+                shown.addAll(messages);
+            } else if (!messages.isEmpty()) {
+                printRows(messages);
+            }
+            cursor = page.path("cursor").stringValue(null);
+        } while (cursor != null && found <= output.limit);
+        if (output.json) {
+            shown.stream().findFirst().map(MessagePrinter::read).ifPresent(terminal::warnIfRedacted);
+            terminal.out()
+                    .println(Json.pretty(JsonNodeFactory.instance.arrayNode().addAll(shown)));
+        } else if (found == 0) {
+            printRows(List.of());
+        }
+        if (found > output.limit) {
+            terminal.err().println("More messages match. Raise --limit, or use 'messages export'.");
+        }
+        if (page.has("notice")) {
+            terminal.err().println(page.path("notice").asString());
+        }
+    }
+
+    private void printRows(List<JsonNode> messages) {
+        List<List<String>> rows = new ArrayList<>();
+        if (widths.length == 0) {
+            rows.add(columns.header());
+            widths = new int[columns.header().size()];
+        }
+        messages.forEach(message -> rows.add(columns.row(read(message))));
+        for (List<String> row : rows) {
+            IntStream.range(0, widths.length)
+                    .forEach(column -> widths[column] =
+                            Math.max(widths[column], row.get(column).length()));
+        }
+        for (List<String> row : rows) {
+            StringBuilder line = new StringBuilder();
+            for (int column = 0; column < widths.length; column++) {
+                line.append(row.get(column))
+                        .append(" ".repeat(widths[column] - row.get(column).length() + 2));
+            }
+            terminal.out().println(Terminal.printable(line.toString()).stripTrailing());
+        }
+    }
+
+    private static MessageView read(JsonNode message) {
+        return Responses.read(message, MessageView.class);
+    }
+
+    /** The time of the delivery, or the reason of a dead letter. */
+    private static Object detail(MessageView message) {
+        if (message.deliveredAt() != null) {
+            return message.deliveredAt();
+        }
+        return message.reason() == null ? Formats.NONE : message.reason();
+    }
+
+    private static String preview(MessageView message) {
+        if (message.redacted()) {
+            return "(hidden)";
+        }
+        if (message.encoding().equals("base64")) {
+            return "(binary, " + message.size() + " bytes)";
+        }
+        String text = message.payload();
+        if (text.codePointCount(0, text.length()) <= SHOWN_CHARACTERS) {
+            return text;
+        }
+        return text.substring(0, text.offsetByCodePoints(0, SHOWN_CHARACTERS)) + "...";
+    }
+}

@@ -1,0 +1,13 @@
+package dev.mqttdq.response.messages;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of dead letters that a request moved back to their queue.
+ *
+ * @param cursor Where to continue, if the request ended at {@code max_scanned}
+ */
+public record Resent(
+        long resent,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String cursor) {}
