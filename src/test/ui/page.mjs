@@ -186,7 +186,7 @@ const states = {
     assert.equal(await page.locator('.messages img').count(), 0);
     await page.getByText('packet too large: 812,000 bytes').first().waitFor();
     await look('letters');
-    const [download] = await Promise.all([page.waitForEvent('download'), button('Download').click()]);
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', {name: 'Download', exact: true}).click()]);
     assert.equal(download.suggestedFilename(), 'to-cloud-dead.ndjson');
     assert.equal((await readFile(await download.path(), 'utf8')).trim().split('\n').length, 3);
     await press(page.locator('.messages li').first().getByRole('button', {name: 'Resend …'}));

@@ -78,6 +78,9 @@ export const purge = bridge => call('DELETE', `orphans/${at(bridge)}`);
 /** Where the messages of a bridge or queue are. */
 export const messagesOf = {bridge: name => `bridges/${at(name)}/messages`, queue: name => `${QUEUES}queue/${at(name)}/messages`};
 export const messages = (place, query) => call('GET', `${place}?${new URLSearchParams(query)}`);
+export const countMessages = (place, query) => call('GET', `${place}/count?${new URLSearchParams(query)}`);
+export const importMessages = (place, query, body) =>
+  call('POST', `${place}/import?${new URLSearchParams(query)}`, {body, headers: {'Content-Type': 'application/x-ndjson'}});
 export const exportUrl = (place, query) => `${BASE}${place}/export?${new URLSearchParams(query)}`;
 export const resend = (place, which) => call('POST', `${place}/resend?${new URLSearchParams(which)}`);
 export const deleteMessages = (place, which) => call('DELETE', `${place}?${new URLSearchParams(which)}`);

@@ -3,6 +3,7 @@ import {html} from './vendor/preact-htm.js';
 import {ConfirmButton, DisconnectButton, SendButton, deletionResult} from './actions.js';
 import * as api from './api.js';
 import {addressOf} from './concerns.js';
+import {CountedButton} from './counted.js';
 import {count, duration, moment, some, words} from './format.js';
 import {useLive} from './live.js';
 
@@ -139,11 +140,9 @@ function Refusals({view: {activity}}) {
 
 /** @param {PartProps} props */
 function Backlog({view, place, act}) {
-  const cancel = (/** @type {string} */ label, /** @type {string} */ what, /** @type {object} */ selection) => html`
-    <${ConfirmButton} label=${label} title=${`Cancel ${what}?`} action="Delete permanently" dismiss="Keep" danger
-                      onConfirm=${() => act(() => api.deleteMessages(place, {...selection, inflight: true}), deletionResult)}>
-      <p>This cannot be undone. If a message has been sent, the device may already have it, and still act on it.</p>
-    <//>`;
+  const dialog = {action: 'Delete permanently', dismiss: 'Keep', danger: true};
+  const cancel = (/** @type {object} */ selection) => act(() => api.deleteMessages(place, {...selection, inflight: true}), deletionResult);
+  const warning = html`<p>This cannot be undone. If a message has been sent, the device may already have it, and still act on it.</p>`;
   const rows = view.messages.map(message => {
     const delivery = view.deliveries.find(one => one.id === message.id);
     const sent = delivery?.clientid && `sent to ${delivery.clientid} ${duration(delivery.inflight_ms)} ago`;
@@ -151,13 +150,16 @@ function Backlog({view, place, act}) {
       <${Row} key=${message.id} state=${sent ? 'in flight' : 'waiting'} tone=${sent ? 'partial' : 'disabled'}
               subject=${message.topic} payload=${preview(message)}
               facts=${[`stored ${moment(message.time, true)}`, sent, delivery && some(delivery.attempts, 'attempt'), `ID ${message.id}`]}>
-        ${cancel('Cancel', message.topic, {id: message.id})}
+        <${ConfirmButton} label="Cancel" title=${`Cancel ${message.topic}?`} ...${dialog} onConfirm=${() => cancel({id: message.id})}>${warning}<//>
       <//>`;
   });
   const all = some(view.backlog, 'message');
+  const cancelAll = html`
+    <${CountedButton} label="Cancel all" place=${place} selection=${{topic: view.topic_filter}} ...${dialog} onConfirm=${cancel}
+                      title=${(/** @type {number} */ number) => `Cancel ${some(number, 'message')} of ${view.group}?`}>${warning}<//>`;
   return html`
     <${Part} title="Backlog" note=${rows.length < view.backlog ? `the first ${rows.length} of ${all}` : all} rows=${rows}
-             empty="No messages are queued." action=${cancel('Cancel all', `${all} of ${view.group}`, {topic: view.topic_filter})} />`;
+             empty="No messages are queued." action=${cancelAll} />`;
 }
 
 /** @param {PartProps} props */
@@ -174,8 +176,9 @@ function DeadLetters({view, place, act}) {
     <${Row} key=${`forwarded ${letter.id}`} state="forwarded" tone="error" subject=${letter.topic} payload=${preview(letter)}
             facts=${[`in queue ${view.dead_letter_queue} since ${moment(letter.time, true)}`]} />`);
   const clear = own.length > 0 && html`
-    <${ConfirmButton} label="Delete all" title=${`Delete the dead letters of ${view.group}?`} action="Delete permanently" danger
-                      onConfirm=${() => act(() => api.deleteMessages(place, {state: 'dead', topic: view.topic_filter}), deletionResult)}>
+    <${CountedButton} label="Delete all" place=${place} selection=${{state: 'dead', topic: view.topic_filter}} action="Delete permanently" danger
+                      title=${(/** @type {number} */ number) => `Delete ${some(number, 'dead letter')} of ${view.group}?`}
+                      onConfirm=${(/** @type {object} */ counted) => act(() => api.deleteMessages(place, counted), deletionResult)}>
       <p>This cannot be undone.</p>
     <//>`;
   return html`<${Part} title="Dead letters" rows=${[...own, ...forwarded]} action=${clear} empty="None found." />`;

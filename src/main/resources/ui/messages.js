@@ -1,12 +1,19 @@
-import {html, useCallback, useEffect, useState} from './vendor/preact-htm.js';
-import {deletionResult} from './actions.js';
+import {html, useEffect, useState} from './vendor/preact-htm.js';
+import {ConfirmButton, deletionResult} from './actions.js';
 import * as api from './api.js';
+import {ImportButton, RemoveButton, download} from './carry.js';
+import {CountedButton, inSteps} from './counted.js';
 import {bytes, count, moment, some, words} from './format.js';
-import {Confirm} from './parts.js';
 
 const PREVIEW_LENGTH = 200;
+const PAGE_SIZE = 50;
+const REFRESH_MILLIS = 2_000;
 
-const KINDS = {waiting: 'Backlog', dead: 'Dead letters'};
+/** A search that takes long is repeated so rarely that it keeps the service busy for a tenth of the time. */
+const IDLE_FACTOR = 9;
+
+const KINDS = {waiting: 'Backlog', dead: 'Dead letters', all: 'All'};
+const STATES = {waiting: 'Waiting', inflight: 'In flight'};
 
 /**
  * What waits in a bridge or queue, and what nobody takes. Looking changes nothing.
@@ -17,96 +24,160 @@ const KINDS = {waiting: 'Backlog', dead: 'Dead letters'};
  */
 export function Messages({place, queued, dead, cancellable, act}) {
   const [open, setOpen] = useState(dead > 0);
-  const [state, setState] = useState(dead > 0 ? 'dead' : 'waiting');
-  const [topic, setTopic] = useState('#');
-  const [answer, setFound] = useState(null);
-  // Nothing may be done to one kind that was asked for the other.
-  const found = answer?.state === state ? answer : null;
-  const [failure, setFailure] = useState(null);
-  const [asked, setAsked] = useState(null);
-  const cancels = cancellable && state === 'waiting';
+  const [form, setForm] = useState({topic: '#', contains: '', from: '', to: ''});
+  const [search, setSearch] = useState({state: dead > 0 ? 'dead' : 'waiting', filter: {topic: '#'}, rows: PAGE_SIZE});
+  const {state, filter} = search;
+  const selection = {state, ...filter};
+  const empty = {waiting: queued === 0, dead: dead === 0, all: false}[state];
+  const {found, failure} = useSearch(place, open && search, empty);
+  const messages = empty ? [] : found?.messages ?? [];
 
-  const load = useCallback(async (filter, before = null) => {
-    try {
-      const page = await api.messages(place, {state, topic: filter, limit: 50, ...(before && {cursor: before.cursor})});
-      setFound({...page, state, filter, messages: [...(before?.messages ?? []), ...page.messages]});
-      setFailure(null);
-    } catch (refusal) {
-      setFailure(refusal.message);
-    }
-  }, [place, state]);
-
-  useEffect(() => {
-    if (open) {
-      load(topic);
-    }
-  }, [open, load]);
-
-  /** Sends again or deletes: one message, or all that the filter finds. */
-  const change = async () => {
-    const which = asked.id ? {id: asked.id} : {topic: found.filter};
-    await act(
-      () => asked.resend ? api.resend(place, which) : api.deleteMessages(place, {state, ...which, ...asked.inflight && {inflight: true}}),
-      result => asked.resend ? `${count(result.resent)} resent.` : deletionResult(result));
-    await load(found.filter);
+  const show = next => setSearch({state: next, filter: filterOf(form), rows: PAGE_SIZE});
+  const field = key => ({value: form[key], onInput: event => setForm({...form, [key]: event.target.value})});
+  const change = async (operation, done) => {
+    await act(operation, done);
+    setSearch(before => ({...before}));
   };
 
   return html`
     <details class="card settings messages" open=${open} onToggle=${event => setOpen(event.target.open)}>
       <summary><h2>Messages</h2>${' '}
         <span class="muted">${count(queued)} queued${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
-      <form class="filters" onSubmit=${event => {
-        event.preventDefault();
-        load(topic);
-      }}>
+      <div class="filters">
         <div class="chips" role="group" aria-label="Message state">
           ${Object.entries(KINDS).map(([kind, label]) => html`
-            <button type="button" class="chip running" aria-pressed=${state === kind} onClick=${() => setState(kind)}>${label}</button>`)}
+            <button type="button" class="chip running" aria-pressed=${state === kind} onClick=${() => show(kind)}>${label}</button>`)}
         </div>
-        <input type="search" aria-label="Topic filter" value=${topic} onInput=${event => setTopic(event.target.value)} />
-        <button>Show</button>
+        <${ImportButton} place=${place} act=${change} />
+      </div>
+      <form class="filters search" onSubmit=${event => {
+        event.preventDefault();
+        show(state);
+      }}>
+        <label>Topic filter <input type="search" ...${field('topic')} /></label>
+        ${!found?.messages[0]?.redacted && html`<label>Payload contains <input type="search" ...${field('contains')} /></label>`}
+        <label>Arrived from <input type="datetime-local" ...${field('from')} /></label>
+        <label>Arrived before <input type="datetime-local" ...${field('to')} /></label>
+        <button>Search</button>
       </form>
       ${failure && html`<p class="reason" role="alert">${failure}</p>`}
-      ${found && html`
-        ${found.messages.length === 0 && html`<p class="muted">No messages${found.cursor ? ' in the part that was searched; load more to continue' : ''}.</p>`}
-        ${found.messages.length > 0 && html`
-          <div class="filters">
-            ${state === 'dead' && html`<button class="change" onClick=${() => setAsked({resend: true})}>Resend all …</button>`}
-            <button class="change" onClick=${() => setAsked({resend: false})}>Delete all …</button>
-            <button onClick=${() => download(place, state, found.filter)}>${found.messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
-          </div>
-          <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
-        <ul>
-          ${found.messages.map(message => html`
-            <${Message} key=${message.id} message=${message} dead=${state === 'dead'}
-                        ask=${resend => setAsked({resend, id: message.id, number: 1})} />`)}
-        </ul>
-        ${found.cursor && html`<div class="filters"><button onClick=${() => load(found.filter, found)}>Load more</button></div>`}`}
-      <${Confirm} open=${asked !== null} danger=${asked && !asked.resend} onClose=${() => setAsked(null)} onConfirm=${change}
-                  title=${asked && `${asked.resend ? 'Resend' : 'Delete'} ${howMany(asked, found, state === 'dead' ? dead : queued)}?`}
-                  action=${asked?.resend ? 'Resend' : 'Delete permanently'}>
-        ${asked?.resend
-          ? html`<p>The messages are added to the end of the queue. If delivery fails again, they return to the dead letters.</p>`
-          : html`<p>This cannot be undone.${!cancellable && state === 'waiting'
-            && ' Messages in flight or being retried are kept; pause delivery first to include them.'}</p>`}
-        ${cancels && html`
-          <p><label><input type="checkbox" checked=${Boolean(asked?.inflight)} onChange=${event => setAsked({...asked, inflight: event.target.checked})} />
-            ${' '}Also cancel messages in flight. Their consumers may already have them.</label></p>`}
-      <//>
+      ${found?.notice && html`<p class="muted">${found.notice}</p>`}
+      ${found && !found.searching && messages.length === 0 && html`
+        <p class="muted">No messages.${state !== 'all' && ` Choose "${KINDS.all}" to search the other states too.`}</p>`}
+      ${messages.length > 0 && html`
+        <div class="filters">
+          <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable} act=${change} />
+          <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
+          ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}
+        </div>
+        <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
+      <ul>
+        ${messages.map(message => html`
+          <${Message} key=${`${storeOf(message)} ${message.id}`} message=${message} showsState=${state === 'all'}>
+            ${message.state !== 'delivered' && html`
+              <${Actions} place=${place} selection=${{state: storeOf(message), id: message.id}} cancellable=${cancellable} act=${change} />`}
+          <//>`)}
+      </ul>
+      ${found?.searching && html`<p class="muted" role="status">Searching …</p>`}
+      ${!empty && found?.cursor && !found.searching && html`
+        <div class="filters"><button onClick=${() => setSearch({...search, rows: search.rows + PAGE_SIZE})}>Load more</button></div>`}
     </details>`;
 }
 
-/** Exact where that is known: to count all that a filter finds, all would have to be read. */
-function howMany(asked, found, all) {
-  const seen = found.messages.length;
-  const number = asked.number ?? (!found.cursor ? seen : found.filter === '#' && all !== null ? Math.max(seen, all) : null);
-  const which = asked.number || found.filter === '#' ? '' : ` matching ${found.filter}`;
-  const many = number === null ? `${count(seen)} ${all === null ? 'or more' : `to ${count(Math.max(seen, all))}`} messages` : some(number, 'message');
-  return many + which;
+const storeOf = message => message.state === 'inflight' ? 'waiting' : message.state;
+
+function filterOf({topic, contains, from, to}) {
+  const time = local => new Date(local).toISOString();
+  return {topic: topic || '#', ...contains && {contains}, ...from && {from: time(from)}, ...to && {to: time(to)}};
 }
 
-function Message({message, dead, ask}) {
-  const {topic, time, size, qos, retain, properties, payload, encoding, truncated, redacted, reason, detail, attempts} = message;
+/**
+ * The first rows of a search, kept up to date.
+ *
+ * @param search false while nobody looks
+ * @param empty whether the counters show no message; a change repeats the search at once
+ */
+function useSearch(place, search, empty) {
+  const [answer, setAnswer] = useState(null);
+  const [failure, setFailure] = useState(null);
+  // Nothing may be done to one selection that was asked for another.
+  const key = search && JSON.stringify([search.state, search.filter]);
+
+  useEffect(() => {
+    let timer;
+    let ended = !search;
+    const load = async first => {
+      let found = {messages: []};
+      do {
+        const query = {state: search.state, ...search.filter, limit: search.rows - found.messages.length};
+        const page = await api.messages(place, {...query, ...found.cursor && {cursor: found.cursor}});
+        const messages = [...found.messages, ...page.messages];
+        found = {...page, key, messages, searching: Boolean(page.cursor) && messages.length < search.rows};
+        if (!ended && (first || !found.searching)) {
+          setAnswer(found);
+          setFailure(null);
+        }
+      } while (found.searching && !ended);
+    };
+    const tick = async first => {
+      const started = Date.now();
+      if (first || !document.hidden) {
+        await load(first).catch(refusal => ended || setFailure(refusal.message));
+      }
+      if (!ended) {
+        timer = setTimeout(() => tick(false), Math.max(REFRESH_MILLIS, IDLE_FACTOR * (Date.now() - started)));
+      }
+    };
+    if (search) {
+      tick(true);
+    }
+    return () => {
+      ended = true;
+      clearTimeout(timer);
+    };
+  }, [place, search, empty]);
+
+  return {found: answer?.key === key ? answer : null, failure};
+}
+
+/** Resends or deletes one message, or all of a search. */
+function Actions({place, selection, cancellable, act}) {
+  const [inflight, setInflight] = useState(false);
+  const {state, id, ...filter} = selection;
+  if (state === 'all') {
+    return null;
+  }
+  const matching = filter.topic && filter.topic !== '#' ? ` matching ${filter.topic}` : '';
+  const ask = (verb, props, text) => id
+    ? html`<${ConfirmButton} label=${verb} title=${`${verb} 1 message?`} ...${props} onConfirm=${() => props.onConfirm(selection)}>${text}<//>`
+    : html`<${CountedButton} label=${`${verb} all`} place=${place} selection=${selection} ...${props}
+                             title=${number => `${verb} ${some(number, 'message')}${matching}?`}>${text}<//>`;
+  const resend = which => act(() => inSteps(step => api.resend(place, {...which, ...step})), result => `${count(result.resent)} resent.`);
+  const remove = which => {
+    setInflight(false);
+    const cancel = () => api.deleteMessages(place, {...which, inflight});
+    return act(inflight ? cancel : () => inSteps(step => api.deleteMessages(place, {...which, ...step})), deletionResult);
+  };
+  return html`
+    ${state === 'dead' && ask('Resend', {action: 'Resend', onConfirm: resend},
+      html`<p>The messages are added to the end of the queue. If delivery fails again, they return to the dead letters.</p>`)}
+    ${ask('Delete', {action: 'Delete permanently', danger: true, onConfirm: remove}, html`
+      <p>This cannot be undone.${!cancellable && state === 'waiting'
+        && ' Messages in flight or being retried are kept; pause delivery first to include them.'}</p>
+      ${cancellable && state === 'waiting' && html`
+        <p><label><input type="checkbox" checked=${inflight} onChange=${event => setInflight(event.target.checked)} />
+          ${' '}Also cancel messages in flight. Their consumers may already have them.</label></p>`}`)}`;
+}
+
+function stateOf({state, reason, detail, delivered_at: delivered}) {
+  if (state === 'dead') {
+    return `${words(reason)}: ${detail}`;
+  }
+  return delivered ? `Delivered ${moment(delivered, true)}` : STATES[state];
+}
+
+function Message({message, showsState, children}) {
+  const {topic, time, size, qos, retain, properties, payload, encoding, truncated, redacted, state, attempts} = message;
   return html`
     <li>
       <details>
@@ -116,26 +187,16 @@ function Message({message, dead, ask}) {
           <samp>${redacted ? '(hidden)' : encoding === 'base64' ? '(binary)' : payload.slice(0, PREVIEW_LENGTH) || '(empty)'}</samp>
           <span>${bytes(size)}</span>
           <span><span class="unit">QoS </span>${qos}${retain && ', retained'}</span>
-          ${dead && html`<span class="why">${words(reason)}: ${detail}</span>`}</summary>
+          ${(showsState || state === 'dead') && html`
+            <span class=${`why ${state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}</summary>
         ${redacted ? html`<p class="muted">This account may not read payloads, user properties or correlation data.</p>`
           : html`<pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>`}
         <p class="muted">
           ${encoding === 'base64' && 'Binary payload, shown in Base64. '}
-          ${dead && attempts > 0 && `${attempts} attempts. `}
+          ${attempts > 0 && `${attempts} attempts. `}
           ${Object.keys(properties).length > 0 && JSON.stringify(properties)}
         </p>
-        <div class="filters">
-          ${dead && html`<button class="change" onClick=${() => ask(true)}>Resend …</button>`}
-          <button class="change" onClick=${() => ask(false)}>Delete …</button>
-        </div>
+        <div class="filters">${children}</div>
       </details>
     </li>`;
-}
-
-/** The browser streams the export to disk, and reports its progress or failure. */
-function download(place, state, topic) {
-  const link = document.createElement('a');
-  link.href = api.exportUrl(place, {state, topic});
-  link.download = '';
-  link.click();
 }

@@ -162,7 +162,8 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Oldest message', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
     ['Consumers', count(stats.subscribers)],
     ['In flight', count(stats.inflight)],
-    ['Stored', count(stats.enqueued), false, stats.deleted > 0 && `${count(stats.deleted)} deleted since`],
+    ['Stored', count(stats.enqueued), false, ['deleted', 'exported']
+      .filter(reason => stats[reason] > 0).map(reason => `${count(stats[reason])} ${reason} since`).join(', ')],
     ['Delivered', count(stats.delivered)],
     ['Acknowledged', count(stats.acked)],
     ['Rejected', count(stats.rejected)],

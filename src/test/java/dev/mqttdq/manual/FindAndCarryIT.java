@@ -112,14 +112,13 @@ class FindAndCarryIT {
     private ServiceProcess startSite() {
         ServiceProcess site = ServiceProcess.builder("carry-site", directory.resolve("site"))
                 .config("""
-                        defaults = v2
                         local.server = "%s"
                         remotes.cloud.server = "%s"
                         bridges.to-cloud {
-                          remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}", arrival_field = time
+                          remote = cloud, filter_topic = "devices/#", arrival_field = time
                           queue.keep_delivered = 1h, connect_on_demand = false
                         }
-                        bridges.commands { source = cloud, remote = local, filter_topic = "commands/#", remote_topic = "${topic}" }
+                        bridges.commands { source = cloud, remote = local, filter_topic = "commands/#" }
                         """.formatted(local.address(), link.address()))
                 .start()
                 .awaitReady();
@@ -160,8 +159,7 @@ class FindAndCarryIT {
     private ServiceProcess importWithAKill() throws Exception {
         ServiceProcess.Builder builder = ServiceProcess.builder("carry-shore", directory.resolve("shore"))
                 .config(RECIPE.blocks("hocon").get(0).replace("broker.example.com:1883", cloud.address())
-                        + "listener.port = " + Ports.free()
-                        + "\ndefaults = v2\n");
+                        + "listener.port = " + Ports.free());
         String command = RECIPE.blocks("sh").get(1).strip();
         String stopped;
         try (ServiceProcess shore = builder.start().awaitReady()) {
@@ -195,14 +193,14 @@ class FindAndCarryIT {
                         remotes.away.server = "127.0.0.1:%d"
                         listener.port = %d
                         bridges.small {
-                          remote = away, filter_topic = "t/#", remote_topic = "${topic}", buffer_pool_size = 1
+                          remote = away, filter_topic = "t/#", buffer_pool_size = 1
                           queue { max_total_bytes = 1MB, seg_bytes = 128KB, compress = false }
                         }
                         queues.declare {
-                          counted { topic_filter = "t/#", is_lastvalue = false, limits.max_message_count = 1200 }
-                          sized { topic_filter = "t/#", is_lastvalue = false, limits.max_message_bytes = 1200KB }
-                          grouped { topic_filter = "t/#", is_lastvalue = false, group_levels = 2, limits.max_group_message_count = 600 }
-                          brief { topic_filter = "t/#", is_lastvalue = false, data_retention_period = 1s }
+                          counted { topic_filter = "t/#", limits.max_message_count = 1200 }
+                          sized { topic_filter = "t/#", limits.max_message_bytes = 1200KB }
+                          grouped { topic_filter = "t/#", group_levels = 2, limits.max_group_message_count = 600 }
+                          brief { topic_filter = "t/#", data_retention_period = 1s }
                         }
                         """.formatted(local.address(), Ports.free(), Ports.free()))
                 .inside()
