@@ -87,7 +87,7 @@ public final class ConfigurationWriter {
     /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
     public enum Mode {
         REPLACE,
-        /** Keys that a request omits are kept, for a client that does not show these sections. */
+        /** Keys that a request omits are kept, and so is each of those three sections that it omits as a whole. */
         MERGE,
         /** The text is a JSON Merge Patch, which also keeps what it omits of those three sections. */
         PATCH

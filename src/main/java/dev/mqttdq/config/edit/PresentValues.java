@@ -67,9 +67,12 @@ final class PresentValues {
             }
         }
         if (mode == ConfigurationWriter.Mode.MERGE) {
-            replaced.retainAll(Set.of("local"));
+            // An empty section has no settings, but is not omitted.
+            submitted.keySet().forEach(key -> replaced.add(Settings.section(key)));
+            replaced.retainAll(Set.of("local", "bridges", "remotes"));
+        } else {
+            replaced.addAll(Set.of("bridges", "remotes"));
         }
-        replaced.addAll(Set.of("bridges", "remotes"));
         Map<String, Object> kept = new LinkedHashMap<>(file);
         kept.keySet().removeIf(key -> replaced.contains(section(key)));
         return SettingsTree.merged(kept, given);
