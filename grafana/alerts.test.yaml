@@ -231,7 +231,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, bridge: full, index: "0"}
             exp_annotations:
               summary: Partition 0 of bridge full is 95% full
-              description: Raise queue.max_total_bytes now, or the oldest messages will be dropped.
+              description: Raise queue.max_total_bytes (if it is auto, free disk space) now, or the oldest messages will be dropped.
               runbook: docs/reference/alerts.md#mqttdqdiskalmostfull
 
   - name: drops are told of, a purge is not
@@ -252,7 +252,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, bridge: quiet, reason: overflow}
             exp_annotations:
               summary: Bridge quiet is dropping its oldest messages
-              description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+              description: A partition has reached queue.max_total_bytes. Raise the limit (if it is auto, free disk space) or restore throughput.
               runbook: docs/reference/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqOverflow
@@ -260,7 +260,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, bridge: b, reason: overflow}
             exp_annotations:
               summary: Bridge b is dropping its oldest messages
-              description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+              description: A partition has reached queue.max_total_bytes. Raise the limit (if it is auto, free disk space) or restore throughput.
               runbook: docs/reference/alerts.md#mqttdqoverflow
       - eval_time: 12m
         alertname: MqttDqDropped

@@ -121,7 +121,7 @@ groups:
           severity: critical
         annotations:
           summary: Partition {{ $labels.index }} of bridge {{ $labels.bridge }} is {{ $value | humanizePercentage }} full
-          description: Raise queue.max_total_bytes now, or the oldest messages will be dropped.
+          description: Raise queue.max_total_bytes (if it is auto, free disk space) now, or the oldest messages will be dropped.
           runbook: docs/reference/alerts.md#mqttdqdiskalmostfull
 
       - alert: MqttDqOverflow
@@ -139,7 +139,7 @@ groups:
           severity: critical
         annotations:
           summary: Bridge {{ $labels.bridge }} is dropping its oldest messages
-          description: A partition has reached queue.max_total_bytes. Raise the limit or restore throughput.
+          description: A partition has reached queue.max_total_bytes. Raise the limit (if it is auto, free disk space) or restore throughput.
           runbook: docs/reference/alerts.md#mqttdqoverflow
 
       - alert: MqttDqDropped

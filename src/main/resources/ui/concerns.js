@@ -33,9 +33,9 @@ export function ofBridge(bridge) {
       what: 'Undelivered messages are kept', todo: 'Fix the cause and resend the dead letters, or delete them',
     } : null;
   }
-  const {name, since, full_at: full, drained_at: through, losing, dead_letters: dead} = bridge;
+  const {name, since, full_at: full, full_cause: cause, drained_at: through, losing, dead_letters: dead} = bridge;
   return {
-    names: [name], place: addressOf.bridge, tone, since: bridge.findings.length > 0 ? null : since, full, through, dead, waiting: waiting(bridge),
+    names: [name], place: addressOf.bridge, tone, since: bridge.findings.length > 0 ? null : since, full, cause, through, dead, waiting: waiting(bridge),
     lost: losing && !bridge.loss_ended && !DEAD_LETTER_REASONS.includes(losing.reason) ? losing.per_minute : 0,
     what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
     findings: bridge.findings.map(finding => ({...finding, tone: finding.lost ? 'error' : finding.status})),
@@ -106,19 +106,20 @@ function together(one, other) {
   const least = key => earliest(one[key], other[key]);
   const findings = one.findings?.map((finding, index) => ({...finding, since: earliest(finding.since, other.findings[index].since)}));
   const sum = key => (one[key] ?? 0) + (other[key] ?? 0);
-  return {...one, names: [...one.names, ...other.names], findings, since: least('since'), full: least('full'), through: null,
+  return {...one, names: [...one.names, ...other.names], findings, since: least('since'), full: least('full'),
+    cause: least('full') === one.full ? one.cause : other.cause, through: null,
     nextAttempt: least('nextAttempt'), waiting: sum('waiting'), dead: sum('dead'), lost: sum('lost')};
 }
 
 /** "since 08:00 (2 h 1 m), 2,616 messages wait" */
-export function facts({since, waiting: queued, dead, lost, full, through, share}) {
+export function facts({since, waiting: queued, dead, lost, full, cause, through, share}) {
   return [
     since && `since ${moment(since)} (${distance(since)})`,
     queued > 0 && `${some(queued, 'message')} queued`,
     share && `${share} % of its limit`,
     dead > 0 && some(dead, 'dead letter'),
     lost > 0 && `${rate(lost)} lost per minute`,
-    full && `full at ${moment(full)} (in ${distance(full)})`,
+    full && `${cause ? `${cause} ` : ''}full at ${moment(full)} (in ${distance(full)})`,
     through && `drained at ${moment(through)} (in ${distance(through)})`,
   ].filter(fact => fact).join(', ');
 }

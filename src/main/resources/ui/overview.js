@@ -171,7 +171,7 @@ function Orphans({orphans, act}) {
   return html`
     <section class="card orphans">
       <h2>Orphaned queues</h2>
-      <p>These queues belong to no configured bridge. To recover one, add a bridge with the same name and directory.</p>
+      <p>These queues belong to no configured bridge. To recover one, set a bridge's renamed_from to its name.</p>
       <ul>
         ${orphans.map(orphan => html`
           <li key=${orphan.directory}>

@@ -32,8 +32,8 @@ const FIELDS = [
   {key: 'max_deliveries', label: 'Maximum attempts', hint: 'Failed attempts before a message becomes a dead letter; -1: never'},
   {key: 'outcome_queue', label: 'Outcome queue', hint: 'Queue that records whether each message was acknowledged or dropped; leave empty for no records'},
   {key: 'dead_letter_queue', label: 'Dead-letter queue', hint: 'Queue that receives dead letters; leave empty to keep them with this queue'},
-  {key: 'dead_letter_limits', label: 'Dead-letter at limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention'},
-  {key: 'dead_letter_bytes', label: 'Dead-letter size limit', hint: 'Maximum total size of dead letters, such as 64MB'},
+  {key: 'dead_letter_limits', label: 'Dead-letter at limits', kind: 'switch', hint: 'Also dead-letter messages removed by limits or retention; a new regular queue without either does so by default'},
+  {key: 'dead_letter_bytes', label: 'Dead-letter size limit', hint: 'Maximum total size of dead letters, such as 64MB; auto follows the free space'},
 ];
 
 /** Makes a queue, or changes what may be changed of one. */

@@ -409,8 +409,9 @@ final class Bridge implements RunningUnit {
     BridgeSnapshot snapshot(BridgeSettings now) {
         List<List<PartitionSnapshot>> generations = partitions.snapshots();
         List<PartitionSnapshot> all = generations.stream().flatMap(List::stream).toList();
+        long[] limits = BufferSnapshot.limitsOf(all, now.queue().maxTotalBytes());
         List<BufferSnapshot> buffers = IntStream.range(0, all.size())
-                .mapToObj(index -> buffer(index, all.get(index), now.queue().maxTotalBytes()))
+                .mapToObj(index -> buffer(index, all.get(index), limits[index]))
                 .toList();
         ConnectorPool connectors = connectors();
         List<ConnectorSnapshot> pool = connectors.snapshots();

@@ -236,7 +236,7 @@ final class BridgeCounters {
         queue.settled(Settlement.dropped(DropReason.ORPHANED), queued());
     }
 
-    /** The backlog was deleted on purpose. */
+    /** The backlog is set aside, because the bridge is disabled. */
     void purged() {
         queue.settled(Settlement.dropped(DropReason.PURGED), queued());
     }

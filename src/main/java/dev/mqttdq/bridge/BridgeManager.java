@@ -9,6 +9,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.ingress.batch.PositionStore;
+import dev.mqttdq.lifecycle.ClosedQueue;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.TopicFilter;
@@ -16,12 +17,7 @@ import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.LogId;
-import dev.mqttdq.store.PartitionId;
-import dev.mqttdq.store.PartitionQueue;
-import dev.mqttdq.store.PartitionSettings;
-import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.util.Arrays;
 import java.util.Collection;
@@ -30,11 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * and counters.
  *
  * <p>The backlog stays on disk during a rebuild, and the broker session holds new messages. A stock broker holds no
- * QoS 0 message, so a change that concerns only the destination keeps the source connected. A disabled bridge is
- * purged. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread
+ * QoS 0 message, so a change that concerns only the destination keeps the source connected. A disabled bridge's
+ * queue is set aside. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread
  * {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
@@ -341,39 +336,20 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public long orphanedMessages(String bridge) {
-        return countOrphaned(
-                bridge, root -> context.engine().bridgeLogs().layout(root).all());
+        return countOrphaned(bridge, ClosedQueue::messages);
     }
 
     @Override
     public long orphanedCopies(String bridge) {
-        return countOrphaned(
-                bridge, root -> List.of(context.engine().bridgeLogs().delivered(root)));
+        return countOrphaned(bridge, ClosedQueue::copies);
     }
 
-    private long countOrphaned(String bridge, Function<LogId, List<LogId>> logs) {
+    private long countOrphaned(String bridge, ToLongFunction<ClosedQueue> count) {
         AtomicLong messages = new AtomicLong();
-        forOrphans(orphans(bridge), root -> messages.addAndGet(count(bridge, logs.apply(root))));
+        forOrphans(
+                orphans(bridge),
+                root -> messages.addAndGet(count.applyAsLong(BridgePartitions.closed(bridge, root, context))));
         return messages.get();
-    }
-
-    private long count(String bridge, List<LogId> logs) {
-        long messages = 0;
-        for (LogId log : logs) {
-            if (context.engine().logs().exists(log)) {
-                CompletableFuture<PartitionQueue> opening = context.partitions()
-                        .begin(
-                                log,
-                                new PartitionId(bridge + "-orphan", 0),
-                                PartitionSettings.UNLIMITED,
-                                new QueueCounters());
-                context.network().platform().waiter().awaitCompletion(opening);
-                try (PartitionQueue open = StoreFutures.await(opening)) {
-                    messages += open.snapshot().messages();
-                }
-            }
-        }
-        return messages;
     }
 
     @Override

@@ -5,12 +5,14 @@ import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.settings.StorageSettings.Sync;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.lifecycle.ClosedQueue;
 import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSettings.Growth;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
@@ -79,11 +81,37 @@ final class BridgePartitions {
      * Opens with the first dead letter. It has separate counters, because the bridge has already counted a dead letter
      * as dropped.
      */
-    static DeadLetters deadLetters(String bridge, LogId log, long maxBytes, BridgeContext context) {
+    private static DeadLetters deadLetters(
+            String bridge, LogId log, long maxBytes, boolean automatic, BridgeContext context) {
         return new DeadLetters(
                 context.engine().logs().exists(log),
                 maxBytes,
+                automatic,
                 (how, drops) -> context.partitions().begin(log, new PartitionId(bridge + "-dead", 0), how, drops));
+    }
+
+    static DeadLetters deadLetters(String bridge, LogId log, long maxBytes, BridgeContext context) {
+        return deadLetters(bridge, log, maxBytes, false, context);
+    }
+
+    static ClosedQueue closed(String bridge, LogId root, BridgeContext context) {
+        PartitionId id = new PartitionId(bridge + "-orphan", 0);
+        return new ClosedQueue(
+                bridge,
+                root,
+                context.engine(),
+                log -> context.partitions().begin(log, id, PartitionSettings.UNLIMITED, new QueueCounters()),
+                context.network().platform().waiter());
+    }
+
+    /**
+     * An earlier generation receives nothing and has no size limit. The limit is per partition, so it would otherwise
+     * cut a backlog when it is divided among more partitions.
+     */
+    private static PartitionSettings partitionSettings(BridgeSettings settings, boolean current) {
+        return current
+                ? partitionSettings(settings)
+                : partitionSettings(settings).unbounded();
     }
 
     private static PartitionSettings partitionSettings(BridgeSettings settings) {
@@ -97,6 +125,7 @@ final class BridgePartitions {
                         new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, maxAge))
                 .committingEvery(queue.commitInterval())
                 .compressing(queue.compress())
+                .growing(queue.hasAutomaticLimit() ? Growth.BACKLOG : Growth.NONE)
                 .waitingWhenFull(queue.whenFull() == StorageSettings.WhenFull.WAIT);
     }
 
@@ -112,7 +141,11 @@ final class BridgePartitions {
                 logs,
                 context.network().platform().waiter(),
                 deadLetters(
-                        settings.name(), layout.deadLetters(), settings.queue().deadLetterBytes(), context));
+                        settings.name(),
+                        layout.deadLetters(),
+                        settings.queue().deadLetterBytes(),
+                        settings.queue().hasAutomaticDeadLetterLimit(),
+                        context));
         partitions.reconfigureDeadLetters(settings.queue());
         List<List<LogId>> generations = new ArrayList<>(layout.earlier());
         generations.add(0, layout.current());
@@ -125,7 +158,7 @@ final class BridgePartitions {
                         opener.begin(
                                 log,
                                 new PartitionId(settings.name(), opening.size()),
-                                partitionSettings(settings),
+                                partitionSettings(settings, layout.current().contains(log)),
                                 counters));
             } catch (RuntimeException e) {
                 opening.put(log, CompletableFuture.failedFuture(e));
@@ -265,12 +298,13 @@ final class BridgePartitions {
     }
 
     synchronized void reconfigure(BridgeSettings settings) {
-        all().forEach(queue -> queue.reconfigure(partitionSettings(settings)));
+        List<PartitionQueue> current = present();
+        all().forEach(queue -> queue.reconfigure(partitionSettings(settings, current.contains(queue))));
         reconfigureDeadLetters(settings.queue());
     }
 
     private void reconfigureDeadLetters(StorageSettings queue) {
-        deadLetters.reconfigure(queue.deadLetterBytes(), queue.compress());
+        deadLetters.reconfigure(queue.deadLetterBytes(), queue.hasAutomaticDeadLetterLimit(), queue.compress());
     }
 
     void close() {

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge, running or not. Its queue is opened if it is enabled, and purged otherwise. Its counters and
+ * A configured bridge, running or not. Its queue is opened if it is enabled, and set aside otherwise. Its counters and
  * pause flag survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
  */
 final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
@@ -231,6 +231,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return trend.sample(
                 now,
                 context.engine().bridgeLogs().freeBytes(directory),
+                settings().queue().hasAutomaticLimit(),
                 context.systemClock().instant());
     }
 
@@ -373,28 +374,29 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         open.close();
     }
 
-    /** Purges its queue. */
+    /** Sets its queue aside, so that it starts empty when it is enabled again. */
     @Override
     protected boolean retire() {
         if (!context.mayPurge().getAsBoolean() || !isAgreed()) {
             return false;
         }
-        if (problem() == null && context.engine().bridgeLogs().exists(directory)) {
-            log.warn(
-                    "{}: disabled in the configuration; its queue in {} is purged ({} messages)",
-                    this,
-                    directory,
-                    counters.queued());
-        }
-        // Counted first, because a failed deletion leaves an unknown rest. The next start counts what it finds.
+        // Counted first, because a failure leaves an unknown rest. The next start counts what it finds.
         counters.purged();
         BridgeLogs logs = context.engine().bridgeLogs();
         if (logs.exists(directory)) {
-            missingCopies.purging(() -> logs.delete(directory));
+            missingCopies.purging(this::setAside);
         } else {
             logs.delete(directory);
         }
         return true;
+    }
+
+    private void setAside() {
+        BridgePartitions.closed(name, directory, context)
+                .setAside(
+                        context.systemClock().instant(),
+                        aside -> OrphanCopies.copyPeriod(
+                                name, aside, context.engine().catalog()));
     }
 
     @Override

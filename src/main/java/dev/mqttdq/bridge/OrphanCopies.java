@@ -76,6 +76,14 @@ final class OrphanCopies {
         }
     }
 
+    /** Lets the copies expire under the name of a queue that is set aside. */
+    static void copyPeriod(String bridge, String aside, Catalog catalog) {
+        Properties stored = read(bridge, catalog);
+        if (!stored.isEmpty()) {
+            new VersionedProperties(VERSION, stored).write(catalog, key(aside));
+        }
+    }
+
     void forget(String bridge) {
         catalog.delete(key(bridge));
     }

@@ -111,6 +111,11 @@ public interface Disk {
         return directory.toFile().getTotalSpace() - directory.toFile().getFreeSpace();
     }
 
+    /** 0 if it is unknown. */
+    default long totalBytes(Path directory) {
+        return directory.toFile().getTotalSpace();
+    }
+
     default long usableBytes(Path directory) {
         return directory.toFile().getUsableSpace();
     }

@@ -152,7 +152,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         if (outcomes == null && settings.outcomeQueue() != null) {
             outcomes = new OutcomeWriter(managed, store, context, loop, dispatcher);
         }
-        deadLetters.reconfigure(deadLetterBytes(), managed.compresses());
+        deadLetters.reconfigure(deadLetterBytes(), settings.hasAutomaticDeadLetterLimit(), managed.compresses());
         String former = settings.renamedFrom();
         Set<String> names = new HashSet<>(Set.of(managed.name()));
         if (former != null && context.registry().find(former).isEmpty()) {

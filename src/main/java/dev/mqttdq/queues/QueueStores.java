@@ -56,7 +56,8 @@ final class QueueStores {
             java.util.function.Consumer<CompletableFuture<PartitionQueue>> onOpening) {
         LogId log = engine.deadLetterLog(definition.id());
         PartitionId id = new PartitionId("$queue/" + definition.name() + "-dead", 0);
-        return new DeadLetters(engine.logs().exists(log), maxBytes, (how, drops) -> {
+        boolean automatic = definition.settings().hasAutomaticDeadLetterLimit();
+        return new DeadLetters(engine.logs().exists(log), maxBytes, automatic, (how, drops) -> {
             CompletableFuture<PartitionQueue> opening = partitions.begin(log, id, how, drops);
             onOpening.accept(opening);
             return opening;

@@ -124,7 +124,7 @@ public final class DeliveredMessages {
                         Long.MAX_VALUE,
                         true,
                         PartitionSettings.Use.KEPT_COPIES,
-                        new QueueLimits(Long.MAX_VALUE, maxBytes, retentionMillis))
+                        QueueLimits.ofFiles(maxBytes, retentionMillis))
                 .compressing(queue.compress());
     }
 

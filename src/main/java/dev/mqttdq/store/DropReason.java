@@ -25,7 +25,7 @@ public enum DropReason implements Labelled {
     CORRUPT,
     /** It was forwarded {@code max_hops} times before: it came back in a loop. */
     LOOP,
-    /** Its bridge was disabled, and its queue deleted. */
+    /** Its bridge was disabled; it is still on disk, in an orphaned queue with a dated name. */
     PURGED,
     /** Its bridge uses another directory now; it is still on disk, in the orphaned queue. */
     ORPHANED,

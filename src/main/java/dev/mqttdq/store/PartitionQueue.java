@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Loss.</b> A message is lost only if:
  *
  * <ul>
- *   <li>it is among the oldest while the partition exceeds {@link PartitionSettings#maxTotalBytes}
+ *   <li>it is among the oldest while the partition exceeds {@link PartitionSnapshot#limitBytes}
  *       ({@link DropReason#OVERFLOW});
  *   <li>its bytes are corrupt ({@link DropReason#CORRUPT}). The count may be too low: a last file that is truncated
  *       between two batches looks complete, except for the messages that the checkpoint knows;

@@ -1,7 +1,9 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.message.ApplicationMessage;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
  * @param reportsDepartures whether each settlement waits for {@link PartitionQueue#confirmDepartures}
  * @param compresses whether the disk engine compresses a long backlog
+ * @param growth whether the size limit yields to free space
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -35,7 +38,8 @@ public record PartitionSettings(
         int groupLevels,
         boolean dropsExpired,
         boolean reportsDepartures,
-        boolean compresses) {
+        boolean compresses,
+        Growth growth) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -45,13 +49,22 @@ public record PartitionSettings(
     /** The settings of a removed bridge, whose limits are unknown. */
     public static final PartitionSettings UNLIMITED = new PartitionSettings(64 << 20, Long.MAX_VALUE, true);
 
+    /** How a partition may exceed its size limit while its volume has room. Only the disk engine knows free space. */
+    public enum Growth {
+        NONE,
+        /**
+         * Beyond {@link #maxTotalBytes} while a quarter of the volume is free. Afterwards it keeps the size that it has
+         * reached.
+         */
+        BACKLOG,
+        /** Beyond {@link QueueLimits#maxMessageBytes} while a third is free. It shrinks to keep that third free. */
+        DEAD_LETTERS
+    }
+
     public enum Use {
         /** The messages of a bridge: dispatched and settled nearly in order. */
         BRIDGE,
-        /**
-         * The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled, and
-         * {@link QueueLimits#maxMessageBytes} limits their share of the files instead of their records.
-         */
+        /** The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled. */
         KEPT_COPIES,
         /** A bridge that keeps only the newest message of each topic, which is the key. */
         LATEST_OF_BRIDGE,
@@ -88,7 +101,8 @@ public record PartitionSettings(
                 0,
                 false,
                 false,
-                false);
+                false,
+                Growth.NONE);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -108,115 +122,43 @@ public record PartitionSettings(
 
     /** A copy with this priority function, or none. */
     public PartitionSettings preferring(@Nullable ToIntFunction<ApplicationMessage> other) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                other,
-                commitInterval,
-                waitsWhenFull,
-                groupLevels,
-                dropsExpired,
-                reportsDepartures,
-                compresses);
+        return with("priority", other);
     }
 
-    /** A copy with this commit interval. */
     public PartitionSettings committingEvery(Duration interval) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                interval,
-                waitsWhenFull,
-                groupLevels,
-                dropsExpired,
-                reportsDepartures,
-                compresses);
+        return with("commitInterval", interval);
     }
 
     public PartitionSettings waitingWhenFull(boolean waits) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                commitInterval,
-                waits,
-                groupLevels,
-                dropsExpired,
-                reportsDepartures,
-                compresses);
+        return with("waitsWhenFull", waits);
     }
 
     public PartitionSettings groupedBy(int levels) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                commitInterval,
-                waitsWhenFull,
-                levels,
-                dropsExpired,
-                reportsDepartures,
-                compresses);
+        return with("groupLevels", levels);
     }
 
     public PartitionSettings compressing(boolean enabled) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                commitInterval,
-                waitsWhenFull,
-                groupLevels,
-                dropsExpired,
-                reportsDepartures,
-                enabled);
+        return with("compresses", enabled);
     }
 
     public PartitionSettings droppingExpired() {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                commitInterval,
-                waitsWhenFull,
-                groupLevels,
-                true,
-                reportsDepartures,
-                compresses);
+        return with("dropsExpired", true);
     }
 
     public PartitionSettings reportingDepartures(boolean reports) {
-        return new PartitionSettings(
-                segmentBytes,
-                maxTotalBytes,
-                syncAlways,
-                use,
-                limits,
-                priority,
-                commitInterval,
-                waitsWhenFull,
-                groupLevels,
-                dropsExpired,
-                reports,
-                compresses);
+        return with("reportsDepartures", reports);
+    }
+
+    public PartitionSettings growing(Growth other) {
+        return with("growth", other);
+    }
+
+    /** A copy without {@link #maxTotalBytes}. */
+    public PartitionSettings unbounded() {
+        return with("maxTotalBytes", Long.MAX_VALUE).growing(Growth.NONE);
+    }
+
+    private PartitionSettings with(String component, @Nullable Object value) {
+        return Records.copy(PartitionSettings.class, this, Collections.singletonMap(component, value));
     }
 }

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param gaps runs of unsettled messages between settled ones; each takes memory, and space in every checkpoint
  * @param bytesOnDisk bytes of all files of the partition
  * @param diskShare bytes of the files without the share of the settled messages, which is what the limit counts
+ * @param limitBytes the present limit of {@code diskShare}, which may follow the free space; 0 if it is not open
  * @param liveBytes bytes of the unsettled records
  * @param firstOffset all messages before it are settled
  * @param oldestArrivalMillis arrival of the oldest unsettled message, in milliseconds since the epoch; 0 for none
@@ -29,6 +30,7 @@ public record PartitionSnapshot(
         int gaps,
         long bytesOnDisk,
         long diskShare,
+        long limitBytes,
         long liveBytes,
         long firstOffset,
         long oldestArrivalMillis,
@@ -50,6 +52,7 @@ public record PartitionSnapshot(
                 gaps,
                 bytesOnDisk,
                 diskShare,
+                limitBytes,
                 liveBytes,
                 firstOffset,
                 oldestArrivalMillis,
@@ -58,6 +61,6 @@ public record PartitionSnapshot(
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
-        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
+        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
     }
 }

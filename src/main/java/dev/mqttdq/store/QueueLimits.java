@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param evictionHandler receives each evicted message and the reason on the partition's thread, and must settle it
  *     like a dispatched one; null to drop such messages at once
  * @param maxGroupMessages maximum number of messages in one group, whose newest is always kept
+ * @param maxFileBytes maximum of the messages' share of the files; see {@link PartitionSnapshot#diskShare}
  */
 public record QueueLimits(
         long maxMessages,
         long maxMessageBytes,
         long retentionMillis,
         @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
-        long maxGroupMessages) {
+        long maxGroupMessages,
+        long maxFileBytes) {
 
     /** Keeps everything. */
     public static final QueueLimits NONE = new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
@@ -40,5 +42,19 @@ public record QueueLimits(
             long retentionMillis,
             @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         this(maxMessages, maxMessageBytes, retentionMillis, evictionHandler, Long.MAX_VALUE);
+    }
+
+    public QueueLimits(
+            long maxMessages,
+            long maxMessageBytes,
+            long retentionMillis,
+            @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
+            long maxGroupMessages) {
+        this(maxMessages, maxMessageBytes, retentionMillis, evictionHandler, maxGroupMessages, Long.MAX_VALUE);
+    }
+
+    /** Limits the messages' share of the files, which compression lowers, instead of their records. */
+    public static QueueLimits ofFiles(long maxFileBytes, long retentionMillis) {
+        return new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, retentionMillis, null, Long.MAX_VALUE, maxFileBytes);
     }
 }

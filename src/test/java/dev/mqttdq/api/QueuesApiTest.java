@@ -61,7 +61,7 @@ class QueuesApiTest {
                         + "\"limits\":{\"max_message_count\":\"infinity\",\"max_message_bytes\":\"infinity\","
                         + "\"max_shard_message_bytes\":\"infinity\",\"max_shard_message_count\":\"infinity\"},"
                         + "\"consumer_max_inflight\":10,\"redispatch_interval\":100,\"ack_timeout\":0,\"max_deliveries\":-1,"
-                        + "\"dead_letter_limits\":false,\"dead_letter_bytes\":\"64MB\","
+                        + "\"dead_letter_limits\":false,\"dead_letter_bytes\":\"auto\","
                         + "\"declared\":false,\"stats\":" + NOTHING + ",\"free_bytes\":0}");
         assertThat(get(path.equals("/queues") ? "/queue/a.json" : path + "/a.json")
                         .body())

@@ -240,7 +240,8 @@ public final class BridgeSnapshotBuilder {
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false, false, evictedDeadLetters),
-                new BacklogForecast(since, fullAt, drainedAt, freeBytes, findingStarts),
+                new BacklogForecast(
+                        since, fullAt, fullAt == null ? null : "limit", drainedAt, freeBytes, findingStarts),
                 local,
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),

@@ -436,7 +436,7 @@ class MessageQueuesConfigurationTest {
                 -1,
                 null,
                 false,
-                64 << 20,
+                -1,
                 null,
                 null,
                 null);

@@ -76,7 +76,7 @@ class ReferenceConfigurationTest {
                                         "max_total_bytes",
                                         "1GB",
                                         "dead_letter_bytes",
-                                        "64MB",
+                                        "auto",
                                         "keep",
                                         "all",
                                         "max_age",
@@ -127,6 +127,7 @@ class ReferenceConfigurationTest {
                 remotes.cloud { ssl { enable = true, verify = verify_none }, password = secret, username = bridge_user
                   server = cloud-broker.example.com }
                 bridges.to-cloud { remote_topic = "fwd/${topic}", filter_topic = "devices/#", remote = cloud, proto_ver = v4 }
+                bridges.to-cloud.queue.max_total_bytes = 1024MB
                 """);
 
         assertThat(terse.configuration())

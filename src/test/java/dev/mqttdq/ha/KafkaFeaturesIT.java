@@ -204,10 +204,31 @@ class KafkaFeaturesIT {
                         .hasSize(30));
 
         configure(wanted + "bridges.kept.enable = false");
-        eventually(() ->
-                assertThat(KafkaCluster.shared().topics("features.bridge-kept")).isEmpty());
+        eventually(() -> assertThat(site.any().process().get("/bridges").body()).contains("kept-disabled-"));
+        String aside =
+                site.any().process().json("/bridges").at("/orphans/0/bridge").asString();
+        eventually(() -> assertThat(site.any()
+                        .process()
+                        .json("/orphans/" + aside)
+                        .path("messages")
+                        .asInt())
+                .isEqualTo(30));
+        eventually(() -> assertThat(site.any()
+                        .process()
+                        .json("/bridges")
+                        .at("/orphans/0/disk_bytes")
+                        .asLong(0))
+                .isPositive());
         eventually(() -> assertThat(site.local.log()).containsPattern("as mqtt-dq-kept .*c1"));
         assertThat(site.any().bridge("kept").path("status").asString()).isEqualTo("disabled");
+        try (Subscriber subscriber = Subscriber.to(site.remote, "k/#")) {
+            configure(Site.bridge("kept", "k/#", "renamed_from = " + aside));
+            assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
+        }
+        awaitOk("kept");
+        configure(wanted + "bridges.kept.enable = false");
+        eventually(() ->
+                assertThat(KafkaCluster.shared().topics("features.bridge-kept")).isEmpty());
         configure("");
     }
 

@@ -49,6 +49,10 @@ final class Host {
                 Files.createDirectories(world.directory.resolve("links-" + name)),
                 world.random);
         disk.limitFiles(world.sizes.segmentBytes(), world.sizes.sharedJournalBytes());
+        // Batches are sized by the real guarantee.
+        if (!world.scenario.isBatched()) {
+            world.ledger.freeSpace.vary(name, disk, world.scheduler, world.spaceChoice);
+        }
         disk.observe(event -> world.ledger.reach.occurred(Reach.Event.valueOf(event.name())));
         disk.duringSharedFsync(() -> service.platform.interleaveTurn());
         Link.Server local = name.equals(Scenario.LISTENER) ? new ScriptedBroker() : world.local;

@@ -72,6 +72,8 @@ final class Ledger {
     private final Map<String, Long> noSubscriberAt = new HashMap<>();
     private final Map<String, Integer> deadLettersInARow = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
+    final FreeSpace freeSpace = new FreeSpace();
+
     /** Bridges that were disabled and have not subscribed again yet. */
     private final Set<String> purging = new HashSet<>();
 
@@ -593,7 +595,11 @@ final class Ledger {
         }
     }
 
-    private static boolean isOverflowing(Route route, PartitionLog log) {
+    private boolean isOverflowing(Route route, PartitionLog log) {
+        if (freeSpace.forcesDrops(log)) {
+            reach.occurred(Event.OVERFLOW_WITHOUT_ROOM);
+            return true;
+        }
         return log.totals().diskShare() > route.maxBytes() || log.totals().messages() > route.maxMessages();
     }
 

@@ -101,7 +101,7 @@ class LiveSettingsTest {
                         "batch.topic = batches",
                         "batch.max_bytes = 1KB",
                         () -> forward(20, 400).size() > 5);
-            case "maxTotalBytes" -> new Case("queue.max_total_bytes = 512KB", () -> dropsInAnOutage("overflow", 1));
+            case "writtenTotalBytes" -> new Case("queue.max_total_bytes = 512KB", () -> dropsInAnOutage("overflow", 1));
             case "compress" ->
                 new Case(
                         "queue { max_total_bytes = 1MB, compress = false }",
@@ -112,7 +112,7 @@ class LiveSettingsTest {
             case "storeQos0" -> new Case("queue.store_qos0 = false", () -> dropsInAnOutage("offline", 0));
             case "maxPublishRetries" -> new Case("max_publish_retries = 2", this::deadLettersAHangUp);
             case "hangUpTimeout" -> new Case("hang_up_timeout_s = 10", this::deadLettersAHangUp);
-            case "deadLetterBytes" ->
+            case "writtenDeadLetterBytes" ->
                 new Case(
                         "max_publish_retries = 1, queue.dead_letter_bytes = 0",
                         "queue.dead_letter_bytes = 1MB",

@@ -89,6 +89,7 @@ final class ObservedLogs implements LogStore {
             throw e;
         }
         open.add(log);
+        ledger.freeSpace.opened(host, log, settings);
         if (id.location().endsWith("delivered")) {
             return intercepted((proxy, method, arguments) -> callAtCopies(log, method, arguments));
         }

@@ -49,6 +49,7 @@ final class Reach {
         REPLACED,
         TOO_OLD,
         OVERFLOW,
+        OVERFLOW_WITHOUT_ROOM,
         DEAD_LETTER,
         WRAPPED_PAYLOAD,
         STAMPED_OBJECT,

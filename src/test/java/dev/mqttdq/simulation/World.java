@@ -39,6 +39,9 @@ final class World {
 
     final Path directory;
 
+    /** For {@link FreeSpace}. */
+    final Random spaceChoice;
+
     World(long seed, Path directory) {
         this.directory = directory;
         // Neighbouring seeds give java.util.Random similar first values.
@@ -49,6 +52,7 @@ final class World {
         trace = new Trace(scheduler);
         scenario = new Scenario(random, directory, seeds.nextInt(Integer.getInteger("simulation.directOneIn", 4)) == 0);
         lastingChoice = new Random(seeds.nextLong());
+        spaceChoice = new Random(new Random(~seed).nextLong());
         ledger = new Ledger(scheduler, trace, scenario::route);
         boolean profiled =
                 scenario.configuration(Scenario.MAIN_HOST).remotes().get("r").profile() != null;

@@ -422,6 +422,7 @@ public final class MemoryQueue implements PartitionQueue {
                 0,
                 0,
                 0,
+                Long.MAX_VALUE,
                 0,
                 firstOffset,
                 0,

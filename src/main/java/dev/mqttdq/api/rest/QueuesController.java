@@ -18,6 +18,7 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances.Response;
+import dev.mqttdq.queues.registry.PortableSettings;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
@@ -150,8 +151,8 @@ class QueuesController {
                     Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
         }
         if (!routing.isHere(settings.name(), request)) {
-            Response peerResponse = routing.forward(
-                    settings.name(), request, JSON.writeValueAsBytes(EffectiveConfiguration.queue(settings, Map.of())));
+            Response peerResponse =
+                    routing.forward(settings.name(), request, JSON.writeValueAsBytes(PortableSettings.of(settings)));
             Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(peerResponse.body());
             return PluginApi.json(HttpStatus.valueOf(peerResponse.status()), withWarnings(response, warnings));
         }

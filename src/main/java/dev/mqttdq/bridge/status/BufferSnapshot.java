@@ -4,6 +4,9 @@ import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.message.Labelled;
+import dev.mqttdq.store.PartitionSnapshot;
+import java.util.Comparator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -14,7 +17,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param status missing: its store is not open
  * @param buffered Messages on disk, not yet handed to a connector
  * @param diskBytes Bytes of its files
- * @param limitBytes queue.max_total_bytes
+ * @param limitBytes queue.max_total_bytes; if that is auto, the size that the free space lets it reach
  * @param oldestAgeMs Age of its oldest message; 0 if there is none
  * @param problem The current error; null if there is none
  * @param broken whether it cannot store now; only nodes tell one another
@@ -31,6 +34,31 @@ public record BufferSnapshot(
         long oldestAgeMs,
         @Nullable String problem,
         boolean broken) {
+
+    /** Lets the partitions of an empty bridge share the room evenly. */
+    private static final long MIN_WEIGHT_BYTES = 1 << 20;
+
+    /**
+     * The limits of a bridge's partitions. Automatic ones compete for the same free space, so each gets a part in
+     * proportion to its size.
+     */
+    public static long[] limitsOf(List<PartitionSnapshot> partitions, long guaranteedBytes) {
+        // The largest has measured the free space most recently.
+        PartitionSnapshot largest = partitions.stream()
+                .filter(partition -> partition.limitBytes() < Long.MAX_VALUE)
+                .max(Comparator.comparingLong(PartitionSnapshot::diskShare))
+                .orElse(PartitionSnapshot.empty(null, false));
+        boolean grows = largest.limitBytes() > guaranteedBytes;
+        double spare = Math.max(0, largest.limitBytes() - largest.diskShare());
+        double weights = partitions.stream()
+                .mapToLong(partition -> partition.diskShare() + MIN_WEIGHT_BYTES)
+                .sum();
+        return partitions.stream()
+                .mapToLong(partition ->
+                        partition.bytesOnDisk() + (long) (spare * (partition.diskShare() + MIN_WEIGHT_BYTES) / weights))
+                .map(reachable -> grows ? Math.max(guaranteedBytes, reachable) : guaranteedBytes)
+                .toArray();
+    }
 
     /** Together with the same partition of another node; what is wrong where it cannot store comes first. */
     public BufferSnapshot plus(BufferSnapshot other) {

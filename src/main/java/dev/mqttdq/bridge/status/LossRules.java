@@ -15,7 +15,7 @@ final class LossRules {
     private static final Cause FULL_DEAD_LETTERS = new Cause(
             "the dead letters have reached queue.dead_letter_bytes, so the oldest are dropped",
             "the dead letters reached queue.dead_letter_bytes, so the oldest were dropped",
-            "Raise queue.dead_letter_bytes");
+            "Raise queue.dead_letter_bytes (if it is auto, free disk space)");
 
     private static final Cause NO_DEAD_LETTERS = new Cause(
             "they cannot be delivered, and queue.dead_letter_bytes keeps none",
@@ -77,7 +77,7 @@ final class LossRules {
                 new Cause(
                         "the queue has reached queue.max_total_bytes, so its oldest messages are dropped",
                         "the queue reached queue.max_total_bytes, so its oldest messages were dropped",
-                        "Raise queue.max_total_bytes, or restore or speed up delivery to the remote");
+                        "Raise queue.max_total_bytes (if it is auto, free disk space), or restore or speed up delivery to the remote");
             case "too_large" ->
                 new Cause(
                         "they exceed the source's max_packet_size or the heap's limit",

@@ -27,6 +27,9 @@ final class PartitionGrowth {
     private final long firstBacklog;
     private Point latest;
 
+    /** The sum of all increases. */
+    private long writtenBytes;
+
     private long deepestFall;
     private @Nullable Point firstPeak;
     /** 0 until there are two peaks. */
@@ -48,6 +51,7 @@ final class PartitionGrowth {
 
     void add(long backlog, long bytes) {
         long fall = latest.bytes() - bytes;
+        writtenBytes += Math.max(0, -fall);
         if (fall >= MIN_FALL_BYTES && 2 * fall >= deepestFall) {
             recordPeak(fall);
         }
@@ -71,6 +75,10 @@ final class PartitionGrowth {
 
     private Point latestWithoutFalls() {
         return new Point(latest.backlog(), latest.bytes() + ignoredBytes);
+    }
+
+    long writtenBytes() {
+        return writtenBytes;
     }
 
     /** Whether the backlog has shrunk so far that the measurements no longer describe it. */

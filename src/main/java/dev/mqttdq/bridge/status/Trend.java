@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Forecasts when a bridge's queue will be full or drained, from the message rate of the last minutes and the
  * measured {@link PartitionGrowth}. A change of the bridge's condition discards the earlier rate. Thread-safe.
+ *
+ * <p>The first files of a slow source grow many times faster than its later ones: the journal is allocated, and nothing
+ * is compressed yet. Its growth therefore counts only after two segments.
  */
 public final class Trend {
 
@@ -41,6 +44,18 @@ public final class Trend {
     /** A single write can straddle two periods, so a trend needs one more. */
     private static final int PERIODS_OF_TREND = 3;
 
+    /** A source that adds this much has no time to wait for a better estimate. */
+    private static final double FAST_BYTES_PER_SECOND = 10_000;
+
+    /** The journal of a partition is smaller. */
+    private static final long MIN_MEASURED_BYTES = 1 << 20;
+
+    /** Two segments, and the journal, which takes a quarter of one. */
+    private static final double MEASURED_SEGMENTS = 2.25;
+
+    private static final long MIN_SEGMENT_BYTES = 128 << 10;
+    private static final long DEFAULT_SEGMENT_BYTES = 100 << 20;
+
     private final Deque<Sample> samples = new ArrayDeque<>();
     private final Map<Integer, PartitionGrowth> partitions = new HashMap<>();
     private @Nullable Finding finding;
@@ -48,7 +63,7 @@ public final class Trend {
     private Map<String, Instant> findingStarts = Map.of();
 
     /** @param room the free bytes of the volume plus the bridge's own files, so that only other writers change it */
-    private record Sample(Instant at, long backlog, long room) {
+    private record Sample(Instant at, long backlog, long published, long room) {
 
         double secondsSince(Sample earlier) {
             return Duration.between(earlier.at, at).toMillis() / 1000.0;
@@ -59,8 +74,10 @@ public final class Trend {
      * Records a sample, and returns the snapshot with the starts of its status and findings, and the forecasts.
      *
      * @param freeBytes of the volume; 0 if unknown
+     * @param automaticLimit whether the limits of the partitions follow the free space
      */
-    public synchronized BridgeSnapshot sample(BridgeSnapshot bridge, long freeBytes, Instant now) {
+    public synchronized BridgeSnapshot sample(
+            BridgeSnapshot bridge, long freeBytes, boolean automaticLimit, Instant now) {
         Finding current = StatusRules.finding(bridge);
         if (current != finding) {
             finding = current;
@@ -79,24 +96,36 @@ public final class Trend {
         }
         partitions.keySet().removeIf(index -> index >= bridge.buffers().size());
         bridge.buffers().forEach(buffer -> measure(buffer, backlog));
-        Sample last = new Sample(now, backlog, freeBytes + bridge.diskBytes());
+        Sample last = new Sample(now, backlog, bridge.counts().publish(), freeBytes + bridge.diskBytes());
         keep(last);
 
         Sample first = samples.getFirst();
         double seconds = last.secondsSince(first);
         Instant fullAt = null;
+        String fullCause = null;
         Instant drainedAt = null;
         if (hasBacklog && seconds >= MIN_SPAN.toSeconds()) {
             double messagesPerSecond = (backlog - first.backlog()) / seconds;
             if (messagesPerSecond > 0) {
-                double toLimit = secondsToLimit(bridge, messagesPerSecond);
-                double toFullVolume = freeBytes == 0 ? toLimit : secondsToFullVolume(last, messagesPerSecond);
+                // Until then, only other programs can be seen to fill the volume.
+                double ownRate = isMeasured(bridge, freeBytes, messagesPerSecond) ? messagesPerSecond : 0;
+                double toLimit = secondsToLimit(bridge, ownRate);
+                double toFullVolume = freeBytes == 0 ? toLimit : secondsToFullVolume(last, ownRate);
                 fullAt = after(Math.min(toLimit, toFullVolume), now);
-            } else if (messagesPerSecond < 0) {
+                if (fullAt != null) {
+                    boolean isVolume = toFullVolume < toLimit || (automaticLimit && freeBytes > 0);
+                    fullCause = isVolume ? BacklogForecast.VOLUME : BacklogForecast.LIMIT;
+                }
+            } else if (messagesPerSecond < 0 && last.published() > first.published()) {
                 drainedAt = after(backlog / -messagesPerSecond, now);
             }
         }
-        return bridge.with(new BacklogForecast(since, fullAt, drainedAt, freeBytes, findingStarts));
+        return bridge.with(new BacklogForecast(since, fullAt, fullCause, drainedAt, freeBytes, findingStarts));
+    }
+
+    /** For a bridge with a written limit. */
+    public BridgeSnapshot sample(BridgeSnapshot bridge, long freeBytes, Instant now) {
+        return sample(bridge, freeBytes, false, now);
     }
 
     /** A finding keeps its start while others come and go. */
@@ -124,6 +153,29 @@ public final class Trend {
         while (samples.getFirst().at().isBefore(sample.at().minus(SPAN))) {
             samples.removeFirst();
         }
+    }
+
+    private boolean isMeasured(BridgeSnapshot bridge, long freeBytes, double messagesPerSecond) {
+        double bytesPerMessage = partitions.values().stream()
+                .mapToDouble(PartitionGrowth::bytesPerMessage)
+                .sum();
+        boolean isFast = bytesPerMessage * messagesPerSecond >= FAST_BYTES_PER_SECOND;
+        for (BufferSnapshot buffer : bridge.buffers()) {
+            PartitionGrowth growth = partitions.get(buffer.index());
+            double needed = MEASURED_SEGMENTS * segmentBytes(buffer.limitBytes(), freeBytes);
+            if (growth != null && growth.writtenBytes() >= (isFast ? Math.min(MIN_MEASURED_BYTES, needed) : needed)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** As the disk engine chooses it. Kafka has no segments, and reports no free space. */
+    private static long segmentBytes(long limitBytes, long freeBytes) {
+        if (freeBytes == 0) {
+            return 0;
+        }
+        return Math.max(MIN_SEGMENT_BYTES, Math.min(DEFAULT_SEGMENT_BYTES, Math.min(limitBytes / 8, freeBytes / 32)));
     }
 
     private double secondsToLimit(BridgeSnapshot bridge, double messagesPerSecond) {

@@ -4,7 +4,6 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.QueueNode;
-import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
@@ -13,6 +12,7 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
+import dev.mqttdq.queues.registry.PortableSettings;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -229,7 +229,7 @@ public final class QueuePeers extends RemoteQueues {
 
     @Override
     public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings queue) {
-        byte[] body = JSON.writeValueAsBytes(EffectiveConfiguration.queue(queue, Map.of()));
+        byte[] body = JSON.writeValueAsBytes(PortableSettings.of(queue));
 
         return send(queue.name(), request("POST", "/api/v5/queues", body))
                 .thenCompose(made -> made.status() == 200

@@ -202,7 +202,8 @@ public record SettingType(
             return rate();
         }
         if (type == long.class && byDefault.equals(AUTO)) {
-            return size(false, false, false).orAuto(0L);
+            boolean mayBeNothing = constraints.isAnnotationPresent(Min.class);
+            return size(false, false, mayBeNothing).orAuto(mayBeNothing ? -1L : 0L);
         }
         if (type == long.class) {
             return size(byDefault.equals(INFINITY), key.endsWith("_count"), constraints.isAnnotationPresent(Min.class));

@@ -32,7 +32,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param groupLevels Number of leading topic levels that form a message's group. One message per group is in flight at
  *     a time. 0 disables groups. With {@code consumers = devices}, the default is the level of the filter's only
  *     {@code +}.
- * @param retention Messages older than this are dropped.
+ * @param retention Messages older than this are removed. See {@code dead_letter_limits}.
  * @param dispatchStrategy How to choose among consumers with free capacity.
  * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
  *     for clients that select a callback by topic.
@@ -53,8 +53,9 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this
  *     queue.
  * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are
- *     dead-lettered.
- * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ *     dead-lettered. The default is {@code true} for a regular queue that sets neither and is no outcome queue.
+ * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ *     {@code auto} has no limit while a third of the volume is free, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
  *     or why it was dropped.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
@@ -108,7 +109,9 @@ public record MessageQueueSettings(
         String deadLetterQueue,
 
         @DefaultValue("false") boolean deadLetterLimits,
-        @DefaultValue("64MB") @Min(0) long deadLetterBytes,
+
+        @Name("dead_letter_bytes") @DefaultValue("auto") @Min(0)
+        long writtenDeadLetterBytes,
 
         @Pattern(regexp = NAME_PATTERN, message = NAME_RULE) @Nullable
         String outcomeQueue,
@@ -170,6 +173,15 @@ public record MessageQueueSettings(
         return key == null
                 ? this
                 : Records.copy(MessageQueueSettings.class, this, Map.of("lastValue", true, "keyExpression", key));
+    }
+
+    public boolean hasAutomaticDeadLetterLimit() {
+        return writtenDeadLetterBytes < 0;
+    }
+
+    /** The written limit of the dead letters, or the least that the automatic one keeps. */
+    public long deadLetterBytes() {
+        return hasAutomaticDeadLetterLimit() ? StorageSettings.GUARANTEED_DEAD_LETTER_BYTES : writtenDeadLetterBytes;
     }
 
     public boolean servesDevices() {

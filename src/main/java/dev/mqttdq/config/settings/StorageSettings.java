@@ -8,6 +8,7 @@ import jakarta.validation.constraints.Min;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.bind.Name;
 
 /**
  * Where and how a bridge keeps its messages.
@@ -15,12 +16,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param baseDir Queue directory, relative to the data directory. A partition is stored in
  *     {@code <base_dir>/<bridge>/<index>}.
  * @param segBytes Maximum size of a segment file. Alias: {@code queue_seg_bytes}.
- * @param maxTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies.
+ * @param writtenTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies. {@code auto} has no
+ *     limit while a quarter of the volume is free, and then keeps the size reached, at least 1 GB. On Kafka it is 1 GB.
  * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait}
  *     keeps them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
  * @param compress Whether the disk engine compresses a long backlog, kept copies and dead letters. Files that are
  *     already compressed stay so.
- * @param deadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
+ *     {@code auto} has no limit while a third of the volume is free, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
  * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
  * @param storeQos0 If {@code false}, QoS 0 messages that arrive while the remote is disconnected are dropped
@@ -37,16 +40,43 @@ public record StorageSettings(
         Path baseDir,
 
         @DefaultValue("100MB") long segBytes,
-        @Live @DefaultValue("1GB") long maxTotalBytes,
+        @Live @Name("max_total_bytes") @DefaultValue("auto") long writtenTotalBytes,
         @Quiet @DefaultValue("drop_oldest") WhenFull whenFull,
         @Live @Quiet @DefaultValue("true") boolean compress,
-        @Live @DefaultValue("64MB") @Min(0) long deadLetterBytes,
+
+        @Live @Name("dead_letter_bytes") @DefaultValue("auto") @Min(0)
+        long writtenDeadLetterBytes,
+
         @Live @DefaultValue("all") Keep keep,
         @Live @DefaultValue("0") @Min(0) Duration maxAge,
         @Live @DefaultValue("true") boolean storeQos0,
         @DefaultValue("always") Sync sync,
         @Quiet @DefaultValue("0") @Min(0) @Max(10_000) Duration commitInterval,
         @Quiet @DefaultValue("0") @Min(0) Duration keepDelivered) {
+
+    /** What an automatic limit keeps of a partition even without room. */
+    public static final long GUARANTEED_TOTAL_BYTES = 1L << 30;
+
+    /** The same for the dead letters of a bridge or queue. */
+    public static final long GUARANTEED_DEAD_LETTER_BYTES = 64L << 20;
+
+    public boolean hasAutomaticLimit() {
+        return writtenTotalBytes == 0;
+    }
+
+    /** The written limit of a partition, or the least that the automatic one keeps. */
+    public long maxTotalBytes() {
+        return hasAutomaticLimit() ? GUARANTEED_TOTAL_BYTES : writtenTotalBytes;
+    }
+
+    public boolean hasAutomaticDeadLetterLimit() {
+        return writtenDeadLetterBytes < 0;
+    }
+
+    /** The written limit of the dead letters, or the least that the automatic one keeps. */
+    public long deadLetterBytes() {
+        return hasAutomaticDeadLetterLimit() ? GUARANTEED_DEAD_LETTER_BYTES : writtenDeadLetterBytes;
+    }
 
     /** What happens at {@link #maxTotalBytes}. */
     public enum WhenFull {

@@ -8,6 +8,7 @@ import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSettings.Growth;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.QueueLimits;
@@ -38,22 +39,34 @@ public final class DeadLetters {
     private final AtomicLong unwrittenBytes = new AtomicLong();
     private final boolean existed;
     private long maxBytes;
+    private boolean automatic;
     private boolean compresses;
     private long evictionsTaken;
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
 
+    /** With a fixed limit. */
+    public DeadLetters(
+            boolean stored,
+            long maxBytes,
+            BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener) {
+        this(stored, maxBytes, false, opener);
+    }
+
     /**
      * @param stored whether the partition exists already
      * @param maxBytes the size above which the oldest are dropped; 0 keeps none
+     * @param automatic whether they may exceed that size while the volume has room
      * @param opener opens the partition asynchronously
      */
     public DeadLetters(
             boolean stored,
             long maxBytes,
+            boolean automatic,
             BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener) {
 
         this.maxBytes = maxBytes;
+        this.automatic = automatic;
         this.opener = opener;
         existed = stored;
         if (stored) {
@@ -72,6 +85,7 @@ public final class DeadLetters {
 
     private PartitionSettings settings() {
         return PartitionSettings.ofQueue(false, true, new QueueLimits(Long.MAX_VALUE, maxBytes, Long.MAX_VALUE))
+                .growing(automatic ? Growth.DEAD_LETTERS : Growth.NONE)
                 .compressing(compresses);
     }
 
@@ -122,6 +136,7 @@ public final class DeadLetters {
 
     /**
      * Whether this message would fill more than three quarters of the limit, which leaves the rest for other causes.
+     * Of an automatic limit only the guaranteed part counts, because the rest yields to the backlog.
      * Also true while the size of the stored letters is unknown. False if none are kept.
      */
     public synchronized boolean isNearlyFull(ApplicationMessage message, String detail) {
@@ -196,7 +211,8 @@ public final class DeadLetters {
         return stored.thenApply(done -> found.place());
     }
 
-    public synchronized void reconfigure(long maxBytes, boolean compresses) {
+    public synchronized void reconfigure(long maxBytes, boolean automatic, boolean compresses) {
+        this.automatic = automatic;
         this.maxBytes = maxBytes;
         this.compresses = compresses;
         if (queue != null) {

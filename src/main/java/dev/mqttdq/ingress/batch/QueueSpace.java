@@ -23,23 +23,25 @@ final class QueueSpace {
     private final List<PartitionQueue> partitions;
     private final long[] used;
     private final Map<String, long[]> addedByTopic = new HashMap<>();
-    private long capacity;
+    private final long[] capacity;
     private long periodStart;
 
     QueueSpace(List<PartitionQueue> partitions, long nowNanos) {
         this.partitions = partitions;
         used = new long[partitions.size()];
+        capacity = new long[partitions.size()];
         periodStart = nowNanos;
     }
 
     /** Reads the sizes of the partitions. No append may be pending. */
     void beginCommit(long maxTotalBytes, long nowNanos) {
-        // The rest is for the file overhead of this commit.
-        capacity = maxTotalBytes - maxTotalBytes / 8;
         for (int index = 0; index < used.length; index++) {
             // Both are upper bounds of the size that the limit applies to. The files also hold settled messages.
             PartitionSnapshot now = partitions.get(index).snapshot();
             used[index] = Math.min(now.bytesOnDisk(), now.liveBytes() + now.messages() * MAX_FILE_OVERHEAD);
+            // An automatic limit can be higher. The eighth is for the file overhead of this commit.
+            long limit = now.limitBytes() == Long.MAX_VALUE ? maxTotalBytes : Math.max(maxTotalBytes, now.limitBytes());
+            capacity[index] = limit - maxTotalBytes / 8;
         }
         if (nowNanos - periodStart >= PERIOD || addedByTopic.size() > StreamPositions.MAX_STREAMS) {
             periodStart = nowNanos;
@@ -51,7 +53,7 @@ final class QueueSpace {
     boolean fits(String batchTopic, int partition, long bytes) {
         long[] added = addedByTopic.get(batchTopic);
         long share = added == null ? 0 : Math.min(added[partition], used[partition]);
-        return used[partition] == 0 || share + bytes <= capacity - used[partition];
+        return used[partition] == 0 || share + bytes <= capacity[partition] - used[partition];
     }
 
     void add(String batchTopic, int partition, long bytes) {

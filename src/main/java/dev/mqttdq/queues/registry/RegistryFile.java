@@ -1,7 +1,6 @@
 package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.InvalidConfigurationException;
-import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -300,7 +299,7 @@ final class RegistryFile {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("version", VERSION);
         if (options != null) {
-            tree.put("options", EffectiveConfiguration.options(options));
+            tree.put("options", PortableSettings.of(options));
         }
         tree.put("queues", queues.stream().map(RegistryFile::entry).toList());
         return (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8);
@@ -325,7 +324,7 @@ final class RegistryFile {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("id", queue.id());
         fields.put("declared", queue.declared());
-        fields.putAll(EffectiveConfiguration.queue(queue.settings(), Map.of()));
+        fields.putAll(PortableSettings.of(queue.settings()));
         return fields;
     }
 }

@@ -55,6 +55,18 @@ public interface BridgeLogs {
 
     boolean exists(LogId root);
 
+    /** Like {@link #exists}, but false for a location that holds only something else. */
+    default boolean holdsQueue(LogId root) {
+        return exists(root);
+    }
+
+    /**
+     * Turns all logs under a root into an orphan, in one atomic step. They must be closed.
+     *
+     * @param name an unused {@link OrphanQueue#nameOfDisabled}
+     */
+    void setAside(LogId root, String name);
+
     /** All stored bridges except these. */
     List<OrphanQueue> orphans(Collection<LogId> inUse);
 

@@ -75,6 +75,22 @@ public interface PartitionLog {
         return totals.messagesIn(totals.diskShare() - maxTotalBytes);
     }
 
+    /**
+     * The limit of {@link Totals#diskShare} as of the last {@link #checkFreeSpace} or append.
+     *
+     * @param guaranteedBytes the limit unless {@link PartitionSettings#growth} and the free space allow more
+     */
+    default long sizeLimit(long guaranteedBytes) {
+        return guaranteedBytes;
+    }
+
+    /** Whether the log is so large that it needs {@link #checkFreeSpace} about every second. */
+    default boolean dependsOnFreeSpace() {
+        return false;
+    }
+
+    default void checkFreeSpace() {}
+
     /** All storage in use, including overhead and settled records that are not reclaimed yet. */
     long storedBytes();
 

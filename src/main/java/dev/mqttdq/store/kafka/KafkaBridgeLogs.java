@@ -2,6 +2,7 @@ package dev.mqttdq.store.kafka;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.kafka.catalog.KafkaCatalog;
@@ -10,7 +11,9 @@ import dev.mqttdq.store.kafka.ownership.UnitTable.Unit;
 import dev.mqttdq.store.kafka.ownership.UnitTableStore;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -103,6 +106,24 @@ final class KafkaBridgeLogs implements BridgeLogs {
     public boolean exists(LogId root) {
         Unit unit = units.find(root);
         return unit != null && !unit.topics().isEmpty();
+    }
+
+    /** The unit keeps its topics and its slot under the new name. */
+    @Override
+    public void setAside(LogId root, String name) {
+        LogId aside = root(name);
+        Map<String, byte[]> sizes = new HashMap<>();
+        for (String key : catalog.list(root + "/size")) {
+            catalog.read(key)
+                    .ifPresent(size ->
+                            sizes.put(aside + key.substring(root.location().length()), size));
+        }
+        catalog.deleteAll(root + "/", units.writer(root));
+        units.change(root, (unit, table) -> {
+            table.units().put(aside.location(), unit);
+            return null;
+        });
+        sizes.forEach((key, size) -> catalog.write(key, size, Catalog.Durability.BEST_EFFORT));
     }
 
     @Override

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LimitEnforcer {
 
     /** Keeps a step to a few milliseconds, because other requests wait for it. */
-    private static final int DROPS_PER_STEP = 2_000;
+    static final int DROPS_PER_STEP = 2_000;
     /** The most bytes that the eviction handler holds in memory at a time. */
     private static final long BYTES_PER_STEP = 4L << 20;
     /** A forward step of the wall clock is noticed within this time. */
@@ -35,7 +35,6 @@ final class LimitEnforcer {
     private final InstantSource clock;
     private QueueLimits limits;
     private boolean waitsWhenFull;
-    private boolean limitsFiles;
     /** The earliest arrival among the messages, or an earlier time. Its age can change with a step of the clock. */
     private long earliestArrival;
 
@@ -59,7 +58,6 @@ final class LimitEnforcer {
     void reconfigure(PartitionSettings settings) {
         limits = settings.limits();
         waitsWhenFull = settings.waitsWhenFull();
-        limitsFiles = settings.use() == PartitionSettings.Use.KEPT_COPIES;
         recheckAge();
     }
 
@@ -114,7 +112,8 @@ final class LimitEnforcer {
         }
     }
 
-    void step() {
+    /** @param roomBytes up to this share of the files, {@link QueueLimits#maxMessageBytes} drops nothing */
+    void step(long roomBytes) {
         if (content.settlements().isBacklogged()) {
             content.indexes().fillGroups();
             return;
@@ -133,8 +132,8 @@ final class LimitEnforcer {
         }
         left -= dropGroupExcess(left);
         left -= trimHistory(left);
-        if (!waitsWhenFull && isOverLimit()) {
-            left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit());
+        if (!waitsWhenFull && isOverLimit(roomBytes)) {
+            left -= content.dropOldest(DropReason.LIMIT, left, oldest -> isOverLimit(roomBytes));
         }
         unfinished = left == 0;
     }
@@ -180,10 +179,12 @@ final class LimitEnforcer {
         return false;
     }
 
-    private boolean isOverLimit() {
+    private boolean isOverLimit(long roomBytes) {
         Totals totals = content.totals();
-        long bytes = limitsFiles ? totals.diskShare() : totals.bytes() - evictingBytes;
-        return totals.messages() - evicting.size() > limits.maxMessages() || bytes > limits.maxMessageBytes();
+        if (totals.messages() - evicting.size() > limits.maxMessages() || totals.diskShare() > limits.maxFileBytes()) {
+            return true;
+        }
+        return totals.bytes() - evictingBytes > limits.maxMessageBytes() && totals.diskShare() > roomBytes;
     }
 
     /**

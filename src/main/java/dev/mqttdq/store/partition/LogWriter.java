@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
 /**
@@ -21,6 +23,10 @@ import org.springframework.util.Assert;
  */
 final class LogWriter {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
+
+    private static final Duration FREE_SPACE_CHECK = Duration.ofSeconds(1);
+
     private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(50);
 
     /** The delay of a checkpoint that has no new settlements, and only records the end offset. */
@@ -28,13 +34,18 @@ final class LogWriter {
 
     private static final int CHECKPOINT_BYTES_PER_DELAY = 64 * 1024;
 
+    private final PartitionContext context;
     private final PartitionLog log;
     private final QueueCounters counters;
     private final PartitionContent content;
     private final PendingSettlements unrecorded;
     private PartitionSettings settings;
 
+    /** Whether the last step has left an overflow for the next one. */
+    private boolean trimming;
+
     private LogWriter(PartitionContext context, PartitionLog log, PartitionSettings settings) {
+        this.context = context;
         this.log = log;
         this.settings = settings;
         counters = context.counters();
@@ -89,18 +100,56 @@ final class LogWriter {
         });
     }
 
+    /** Runs one bounded step of all limits, which may have been lowered. */
+    void enforceLimits() {
+        if (log.dependsOnFreeSpace()) {
+            log.checkFreeSpace();
+        }
+        content.limits().step(settings.growth() == PartitionSettings.Growth.DEAD_LETTERS ? log.sizeLimit(0) : -1);
+        trimming = isOverflowing() && dropOverflow(LimitEnforcer.DROPS_PER_STEP, 0) == LimitEnforcer.DROPS_PER_STEP;
+    }
+
+    /** The time until {@link #enforceLimits} has work. */
+    long limitsWaitNanos() {
+        long wait = trimming ? 0 : content.limits().waitNanos();
+        return log.dependsOnFreeSpace() ? Math.min(wait, FREE_SPACE_CHECK.toNanos()) : wait;
+    }
+
     /**
      * Drops the oldest queued messages, but never the newest, until the partition is within its limit; returns their
      * number.
+     *
+     * @param keptBytes stops at this size, if it is above the limit
      */
-    int dropOverflow() {
+    int dropOverflow(int maxMessages, long keptBytes) {
         long newest = log.endOffset() - 1;
-        return content.dropOldest(
-                DropReason.OVERFLOW, Integer.MAX_VALUE, oldest -> isOverflowing() && oldest.offset() < newest);
+        long limit = Math.max(keptBytes, sizeLimit());
+        int count = content.dropOldest(
+                DropReason.OVERFLOW,
+                maxMessages,
+                oldest -> log.totals().diskShare() > limit && oldest.offset() < newest);
+        if (count > 0) {
+            context.overflow().warn(count, this::logOverflow);
+        }
+        return count;
+    }
+
+    private void logOverflow(long dropped) {
+        boolean followsFreeSpace = log.dependsOnFreeSpace();
+        LOG.warn(
+                "mqtt_dq_buffer_overflow bridge={} partition={} dropped={}: the oldest messages are dropped {}",
+                context.id().bridge(),
+                context.id().index(),
+                dropped,
+                followsFreeSpace ? "to keep a quarter of the volume free" : "to stay within max_total_bytes");
     }
 
     boolean isOverflowing() {
-        return !settings.waitsWhenFull() && log.totals().diskShare() > settings.maxTotalBytes();
+        return !settings.waitsWhenFull() && log.totals().diskShare() > sizeLimit();
+    }
+
+    private long sizeLimit() {
+        return log.sizeLimit(settings.maxTotalBytes());
     }
 
     /** How much may be appended now; 0 if appends have to wait. An empty partition always accepts a message. */
@@ -109,8 +158,7 @@ final class LogWriter {
             return Long.MAX_VALUE;
         }
         Totals totals = log.totals();
-        long room = Math.min(
-                settings.maxTotalBytes() - totals.diskShare(), settings.limits().maxMessageBytes() - totals.bytes());
+        long room = Math.min(sizeLimit() - totals.diskShare(), settings.limits().maxMessageBytes() - totals.bytes());
         return Math.max(totals.messages() == 0 ? 1 : 0, room);
     }
 
@@ -156,6 +204,7 @@ final class LogWriter {
                 log.settled().gaps(),
                 log.storedBytes(),
                 left.diskShare(),
+                sizeLimit(),
                 left.bytes(),
                 log.settled().low(),
                 content.oldestArrivalMillis(),

@@ -123,7 +123,7 @@ final class PartitionWorker {
             }
             limiting.attempt(() -> context.withHeapPermit(() -> {
                 open.content().indexes().build();
-                open.content().limits().step();
+                open.enforceLimits();
             }));
             serveReads(open.content());
             checkpointIfDue(open);
@@ -221,7 +221,7 @@ final class PartitionWorker {
             return opening.waitNanos(0);
         }
         long wait = Math.min(IDLE, isFull() ? IDLE : storing.waitNanos(appends.isEmpty() ? IDLE : 0));
-        wait = Math.min(wait, limiting.waitNanos(store.content().limits().waitNanos()));
+        wait = Math.min(wait, limiting.waitNanos(store.limitsWaitNanos()));
         wait = Math.min(
                 wait, reading.waitNanos(reads.hasPoll() ? store.content().nextDueNanos() : IDLE));
         wait = Math.min(wait, checkpointing.waitNanos(nanosUntilCheckpoint()));

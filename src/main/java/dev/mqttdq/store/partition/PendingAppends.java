@@ -2,7 +2,6 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
 import java.util.ArrayDeque;
@@ -75,12 +74,14 @@ final class PendingAppends {
                 ? nextBatch(maxBytes, admitted)
                 : nextBatch(Math.min(maxBytes, store.roomBytes()), store.roomMessages());
         long firstOffset = store.log().endOffset();
+        long bytesBefore = store.log().totals().diskShare();
         boolean large = batch.stream().mapToLong(Append::bound).sum() > LARGE_BATCH_BYTES;
         CompletableFuture<Void> written =
                 large ? context.callWithHeapPermit(() -> store.append(batch)) : store.append(batch);
         context.stalls().appendStarted();
         return written.whenComplete((done, failure) -> context.stalls().appendEnded())
-                .thenRun(() -> stored(batch, firstOffset, store));
+                .thenRun(() -> stored(batch, firstOffset))
+                .thenRun(() -> makeRoom(store, bytesBefore));
     }
 
     private List<Append> nextBatch(long maxBytes, long maxMessages) {
@@ -97,7 +98,7 @@ final class PendingAppends {
     }
 
     @SuppressWarnings("ReferenceEquality") // Equal messages are still different appends.
-    private void stored(List<Append> batch, long firstOffset, LogWriter store) {
+    private void stored(List<Append> batch, long firstOffset) {
         // A notified listener must find its message in the snapshot.
         updateSnapshot.run();
         admitted = Math.max(0, admitted - batch.size());
@@ -108,24 +109,12 @@ final class PendingAppends {
             appends.remove();
             context.callListener(() -> stored.listener().storedAt(offset));
         }
-        if (store.isOverflowing()) {
-            context.withHeapPermit(() -> dropOverflow(store));
-        }
     }
 
-    private void dropOverflow(LogWriter store) {
-        int count = store.dropOverflow();
-        if (count > 0) {
-            PartitionId id = context.id();
-            context.overflow()
-                    .warn(
-                            count,
-                            dropped -> LOG.warn(
-                                    "mqtt_dq_buffer_overflow bridge={} partition={} dropped={}: the oldest messages are dropped"
-                                            + " to stay within max_total_bytes",
-                                    id.bridge(),
-                                    id.index(),
-                                    dropped));
+    /** Drops at most as much as has arrived. An older excess is left to the bounded steps of the limits. */
+    private void makeRoom(LogWriter store, long bytesBefore) {
+        if (store.isOverflowing()) {
+            context.withHeapPermit(() -> store.dropOverflow(Integer.MAX_VALUE, bytesBefore));
         }
     }
 

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,12 +45,13 @@ class TrendTest {
 
     @Test
     void estimatesWhenTheVolumeIsFullIfThatIsSooner() {
-        trend.sample(waits(100, 100, false), 300, NIGHT);
+        trend.sample(large(100, 100_000_000), 300_000_000, false, NIGHT);
 
-        BridgeSnapshot outlook = trend.sample(waits(200, 200, false), 200, NIGHT.plusSeconds(60));
+        BridgeSnapshot outlook = trend.sample(large(200, 200_000_000), 200_000_000, false, NIGHT.plusSeconds(60));
 
         assertThat(outlook.outlook().fullAt()).isEqualTo(NIGHT.plusSeconds(60 + 120));
-        assertThat(outlook.outlook().freeBytes()).isEqualTo(200);
+        assertThat(outlook.outlook().freeBytes()).isEqualTo(200_000_000);
+        assertThat(outlook.outlook().fullCause()).isEqualTo("volume");
     }
 
     @Test
@@ -152,17 +155,86 @@ class TrendTest {
                 .buffer(bufferRow(0, true, false, second, bytes, limit, 15_000, null))
                 .disconnected("refused")
                 .build();
-        return trend.sample(bridge, free, NIGHT.plusSeconds(second)).outlook().fullAt();
+        return trend.sample(bridge, free, false, NIGHT.plusSeconds(second))
+                .outlook()
+                .fullAt();
     }
 
     @Test
     void estimatesWhenTheBacklogIsDelivered() {
-        sample(0, waits(1_000, 900, true));
+        sample(0, delivering(1_000, 0, 0));
 
-        BridgeSnapshot outlook = sample(60, waits(900, 900, true));
+        BridgeSnapshot outlook = sample(60, delivering(1_000, 100, 0));
 
         assertThat(outlook.outlook().drainedAt()).isEqualTo(NIGHT.plusSeconds(60 + 540));
         assertThat(outlook.outlook().fullAt()).isNull();
+    }
+
+    @Test
+    void dropsAloneDrainNothing() {
+        sample(0, delivering(1_000, 0, 0));
+
+        assertThat(sample(60, delivering(1_000, 0, 100)).outlook().drainedAt()).isNull();
+    }
+
+    /** A reading a second. The journal takes a page for each until it has its size, and segments shrink to a tenth. */
+    @ParameterizedTest
+    @CsvSource({"0, 16", "0, 64", "40000, 16", "0, 1024"})
+    void theEstimateForASlowSourceIsAbsentOrWithinAFactorOfTwo(int restartSecond, long limitMegabytes) {
+        long limit = limitMegabytes << 20;
+        long segment = limit / 8;
+        LongUnaryOperator files = second -> second * 130 / segment * segment / 10 + second * 130 % segment;
+        long fullSecond = 0;
+        while (files.applyAsLong(fullSecond) < limit) {
+            fullSecond += 600;
+        }
+        int estimates = 0;
+
+        for (int second = restartSecond;
+                second < Math.min(500_000, fullSecond / 2);
+                second += second < restartSecond + 600 ? 5 : 60) {
+            long journal = Math.min(512 << 10, (second - restartSecond) * 4096L);
+            Instant fullAt = fullAt(second, files.applyAsLong(second) + journal, limit, 74 * GB);
+            if (fullAt != null) {
+                estimates++;
+                double left =
+                        Duration.between(NIGHT.plusSeconds(second), fullAt).toSeconds();
+                assertThat(left / (fullSecond - second)).as("at %d s", second).isBetween(0.5, 2.0);
+            }
+        }
+
+        assertThat(estimates > 0).isEqualTo(limitMegabytes == 16);
+    }
+
+    @Test
+    void namesTheLimitUnlessItFollowsTheFreeSpace() {
+        trend.sample(large(100, 100_000_000), 74 * GB, false, NIGHT);
+        BridgeSnapshot later = large(200, 200_000_000);
+
+        assertThat(trend.sample(later, 74 * GB, false, NIGHT.plusSeconds(60))
+                        .outlook()
+                        .fullCause())
+                .isEqualTo("limit");
+        assertThat(trend.sample(later, 74 * GB, true, NIGHT.plusSeconds(60))
+                        .outlook()
+                        .fullCause())
+                .isEqualTo("volume");
+    }
+
+    private static BridgeSnapshot large(long messages, long bytes) {
+        return bridge("a")
+                .counters(messages, 0, 0, 0)
+                .buffer(bufferRow(0, true, false, messages, bytes, GB, 15_000, null))
+                .disconnected("refused")
+                .build();
+    }
+
+    private static BridgeSnapshot delivering(long received, long published, long dropped) {
+        return bridge("a")
+                .counters(received, published + dropped, published, dropped)
+                .buffer(bufferRow(0, true, false, received - published - dropped, 900, 1_000, 15_000, null))
+                .connected(0, 0)
+                .build();
     }
 
     @Test
@@ -180,7 +252,7 @@ class TrendTest {
     }
 
     private BridgeSnapshot sample(long seconds, BridgeSnapshot bridge) {
-        return trend.sample(bridge, 0, NIGHT.plusSeconds(seconds));
+        return trend.sample(bridge, 0, false, NIGHT.plusSeconds(seconds));
     }
 
     private static BridgeSnapshot waits(long messages, long bytes, boolean connected) {

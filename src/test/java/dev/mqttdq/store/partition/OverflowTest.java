@@ -141,16 +141,42 @@ class OverflowTest {
     }
 
     @Test
-    void obeysANewLimitFromTheNextAppendOn() {
+    void obeysALowerLimitWithoutAnAppend() {
         try (QueueFixture queue = QueueFixture.open(directory)) {
-            appendNumbered(queue, 0, 4_000);
-            assertThat(queue.queue.snapshot().buffered()).isEqualTo(4_000);
+            appendNumbered(queue, 0, 10_000);
 
             queue.queue.reconfigure(SMALL);
-            appendNumbered(queue, 4_000, 4_001);
 
-            await().untilAsserted(
-                            () -> assertThat(queue.queue.snapshot().liveBytes()).isLessThan(LIMIT));
+            await().until(() -> queue.queue.snapshot().diskShare() <= LIMIT);
+            assertThat(queue.settledSnapshot().liveBytes()).isGreaterThan(LIMIT * 2 / 3);
+        }
+    }
+
+    @Test
+    void obeysALowerLimitAtTheStart() {
+        try (QueueFixture queue = QueueFixture.open(directory)) {
+            appendNumbered(queue, 0, 10_000);
+        }
+        try (QueueFixture queue = QueueFixture.open(directory, SMALL)) {
+            await().until(() -> queue.queue.snapshot().diskShare() <= LIMIT);
+        }
+    }
+
+    @Test
+    void storesBetweenTheStepsOfALargeCut() {
+        try (QueueFixture queue = QueueFixture.open(directory)) {
+            appendNumbered(queue, 0, 20_000);
+            CompletableFuture<Long> leftAtSecondAppend = new CompletableFuture<>();
+
+            queue.whileItStandsStill(() -> {
+                queue.queue.reconfigure(SMALL);
+                queue.appendAsync(numbered(20_000))
+                        .thenCompose(first -> queue.appendAsync(numbered(20_001)))
+                        .thenRun(() -> leftAtSecondAppend.complete(
+                                queue.queue.snapshot().messages()));
+            });
+
+            assertThat(QueueFixture.await(leftAtSecondAppend)).isGreaterThan(10_000);
         }
     }
 

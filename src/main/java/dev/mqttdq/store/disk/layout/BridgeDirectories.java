@@ -10,6 +10,7 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.VersionedProperties;
 import dev.mqttdq.store.disk.file.DiskCatalog;
+import dev.mqttdq.store.disk.file.DiskErrors;
 import dev.mqttdq.store.disk.file.UnreadablePages;
 import dev.mqttdq.store.disk.log.DiskLogStore;
 import dev.mqttdq.store.engine.BridgeLogs;
@@ -108,7 +109,10 @@ public final class BridgeDirectories implements BridgeLogs {
     /** Whether a crash or an I/O error came between the rename of this directory and the update of its marker. */
     private boolean isHalfAdopted(Path former) {
         QueueLayout before = new QueueLayout(former, disk);
-        return Files.notExists(former) && known.keySet().stream().anyMatch(other -> hasMarkerOf(other, before));
+        return Files.notExists(former)
+                && known.entrySet().stream()
+                        .filter(other -> !OrphanQueue.isOfDisabled(other.getValue()))
+                        .anyMatch(other -> hasMarkerOf(other.getKey(), before));
     }
 
     private boolean hasMarkerOf(Path directory, QueueLayout former) {
@@ -158,6 +162,29 @@ public final class BridgeDirectories implements BridgeLogs {
     @Override
     public boolean exists(LogId root) {
         return Files.isDirectory(directory(root));
+    }
+
+    @Override
+    public boolean holdsQueue(LogId root) {
+        return new QueueLayout(directory(root), disk).exists();
+    }
+
+    @Override
+    public synchronized void setAside(LogId root, String name) {
+        Path from = directory(root);
+        Path to = from.resolveSibling(name);
+        // Listed first, so that a crash cannot hide it.
+        update(next -> next.put(to, name));
+        try {
+            disk.move(from, to);
+            disk.syncParent(to);
+        } catch (IOException e) {
+            if (Files.notExists(to)) {
+                update(next -> next.remove(to));
+            }
+            throw DiskErrors.of("cannot rename " + from + " to", to, e);
+        }
+        update(next -> next.remove(from));
     }
 
     @Override

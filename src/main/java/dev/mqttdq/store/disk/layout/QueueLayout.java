@@ -10,6 +10,7 @@ import dev.mqttdq.store.disk.file.UnreadablePages;
 import dev.mqttdq.store.disk.journal.LeftoverJournal;
 import dev.mqttdq.store.disk.journal.SharedJournals;
 import dev.mqttdq.store.disk.log.DiskLogStore;
+import dev.mqttdq.store.engine.OrphanQueue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +72,9 @@ public final class QueueLayout {
         this.unreadable = unreadable;
         this.disk = disk;
         this.directory = directory;
-        this.mark = new DirectoryMarker(directory, "bridge " + directory.getFileName(), disk);
+        // A queue that is set aside keeps its marker, so that one rename is the whole change.
+        String owner = OrphanQueue.originalName(String.valueOf(directory.getFileName()));
+        this.mark = new DirectoryMarker(directory, "bridge " + owner, disk);
     }
 
     private boolean isOwn(Path child) {

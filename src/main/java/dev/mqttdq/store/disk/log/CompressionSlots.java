@@ -17,7 +17,7 @@ final class CompressionSlots {
     private final Set<Compressor> waiting = new LinkedHashSet<>();
 
     /** If the slot is taken, the compressor is woken up when it is released. */
-    synchronized boolean isFree(String volume, Compressor compressor) {
+    synchronized boolean isFreeOrWait(String volume, Compressor compressor) {
         if (holders.containsKey(volume)) {
             waiting.add(compressor);
             return false;
@@ -26,7 +26,7 @@ final class CompressionSlots {
     }
 
     synchronized boolean tryAcquire(String volume, Compressor compressor) {
-        if (!isFree(volume, compressor)) {
+        if (!isFreeOrWait(volume, compressor)) {
             return false;
         }
         holders.put(volume, compressor);

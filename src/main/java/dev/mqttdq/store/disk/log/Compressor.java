@@ -66,16 +66,17 @@ final class Compressor {
         }
     }
 
-    /** Makes the partition's thread check {@link #isDue}. Thread-safe. */
+    /** Makes the partition's thread call {@link #canStepOrWait}. Thread-safe. */
     void wakeUp() {
         wakeUp.run();
     }
 
-    boolean isDue() {
+    /** Whether a step can run now. If only the volume's slot is missing, it joins those that wait for it. */
+    boolean canStepOrWait() {
         if (running != null) {
             return true;
         }
-        return enabled && segments.nextToCompress() != null && !isPaused() && slots.isFree(volume, this);
+        return enabled && segments.nextToCompress() != null && !isPaused() && slots.isFreeOrWait(volume, this);
     }
 
     /** No timer ends the pause: compression matters only to a log that receives appends, and those wake it. */
@@ -83,7 +84,7 @@ final class Compressor {
         return Math.abs(clock.millis() - failedAtMillis) < pauseMillis;
     }
 
-    /** Runs one bounded step. Call it only if {@link #isDue}. */
+    /** Runs one bounded step. Call it only if {@link #canStepOrWait}. */
     void step(LiveRecords live) {
         SegmentCompression compression = running == null ? begin() : running;
         if (compression == null) {

@@ -24,6 +24,7 @@ import dev.mqttdq.store.record.BlockBuilder;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,8 @@ final class DiskLog implements PartitionLog {
             UnreadablePages unreadable,
             VolumeUsage usage,
             CompressionSlots compressionSlots,
-            long maxSegmentBytes) {}
+            Map<String, VolumePressure> pressures,
+            DiskLogStore.Sizes sizes) {}
 
     private final PartitionDirectory directory;
     private final InstantSource clock;
@@ -88,7 +90,9 @@ final class DiskLog implements PartitionLog {
     private final Segments segments;
     private final Compressor compressor;
     private final Headroom headroom;
+    private final AutomaticLimit automaticLimit;
     private final VolumeUsage volumes;
+    private final Map<String, VolumePressure> pressures;
     private VolumeUsage.@Nullable Entry usage;
     private PartitionSettings settings;
     private boolean compactionDue = true;
@@ -99,7 +103,8 @@ final class DiskLog implements PartitionLog {
         this.directory = directory;
         this.settings = settings;
         openFiles = context.openFiles();
-        maxSegmentBytes = context.maxSegmentBytes();
+        maxSegmentBytes = context.sizes().segmentBytes();
+        pressures = context.pressures();
         clock = context.clock();
         headroom = new Headroom(directory, clock);
         volumes = context.usage();
@@ -121,6 +126,8 @@ final class DiskLog implements PartitionLog {
             segments.expectScatteredReads(settings.groupLevels() > 0);
             compressor = new Compressor(segments, directory, journal, context, wakeUp);
             compressor.configure(settings);
+            automaticLimit = new AutomaticLimit(directory, segments, context);
+            automaticLimit.configure(settings);
         } catch (RuntimeException | OutOfMemoryError e) {
             if (opened != null) {
                 opened.close();
@@ -154,10 +161,12 @@ final class DiskLog implements PartitionLog {
     public void identify(PartitionId id, String volume) {
         usage = volumes.add(volume, id.owner());
         compressor.setVolume(volume);
+        automaticLimit.share(pressures.computeIfAbsent(volume, any -> new VolumePressure(clock)));
         updateUsage();
     }
 
     private void updateUsage() {
+        automaticLimit.sizeChanged();
         if (usage != null) {
             usage.update(storedBytes());
         }
@@ -181,6 +190,21 @@ final class DiskLog implements PartitionLog {
     @Override
     public long countOverflow(long maxTotalBytes) {
         return segments.countOverflow(maxTotalBytes);
+    }
+
+    @Override
+    public long sizeLimit(long guaranteedBytes) {
+        return automaticLimit.limit(guaranteedBytes);
+    }
+
+    @Override
+    public boolean dependsOnFreeSpace() {
+        return automaticLimit.isNear();
+    }
+
+    @Override
+    public void checkFreeSpace() {
+        automaticLimit.check();
     }
 
     @Override
@@ -223,6 +247,7 @@ final class DiskLog implements PartitionLog {
         journal.configure(next);
         segments.expectScatteredReads(next.groupLevels() > 0);
         compressor.configure(next);
+        automaticLimit.configure(next);
         compactionDue = true;
     }
 
@@ -233,18 +258,27 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public CompletableFuture<int[]> append(List<Append> batch) {
+        automaticLimit.beforeAppend();
         requireRoom(batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES);
-        journal.prepare(segments.endOffset(), settings.syncAlways());
-        int[] sizes =
-                segments.append(batch, clock.millis(), activeSegmentBytes(), journalOnlyBytes(), settings.syncAlways());
-        updateUsage();
-        return CompletableFuture.completedFuture(sizes);
+        try {
+            journal.prepare(segments.endOffset(), settings.syncAlways());
+            int[] sizes = segments.append(
+                    batch, clock.millis(), activeSegmentBytes(), journalOnlyBytes(), settings.syncAlways());
+            updateUsage();
+            return CompletableFuture.completedFuture(sizes);
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.FULL) {
+                automaticLimit.writeRefused(true);
+            }
+            throw e;
+        }
     }
 
     private void requireRoom(long bytes) {
         try {
             headroom.require(bytes, segments.totals().diskShare());
         } catch (StorageException e) {
+            automaticLimit.writeRefused(false);
             if (usage == null) {
                 throw e;
             }
@@ -338,7 +372,7 @@ final class DiskLog implements PartitionLog {
                 || journal.holdsLeftover()
                 || isCompactionDue()
                 || isErasureDue()
-                || compressor.isDue();
+                || compressor.canStepOrWait();
     }
 
     /** Whether all kept copies are settled, but the active segment or the journal may still contain them. */
@@ -363,7 +397,7 @@ final class DiskLog implements PartitionLog {
     public void reclaim(LiveRecords live) {
         try {
             freeStorage(live);
-            if (compressor.isDue()) {
+            if (compressor.canStepOrWait()) {
                 compressor.step(live);
                 updateUsage();
             }
@@ -418,7 +452,8 @@ final class DiskLog implements PartitionLog {
         compressor.stopIfWithin(sparse.from(), sparse.to());
         directory.requireRoom(sparse.rewrittenFileBytes(), true);
         Path file = directory.rewriting(sparse.from(), sparse.to());
-        try (SegmentWriter target = new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis(), false)) {
+        try (SegmentWriter target =
+                new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis(), sparse.compressed())) {
             live.read(sparse.from(), sparse.to(), target::add);
             Segment rewritten = target.finish();
             // After a crash, the records that the new file omits must not look lost.

@@ -28,11 +28,15 @@ public final class DiskLogStore implements LogStore {
     private static final Duration LINGER = Duration.ofMillis(20);
 
     /**
-     * The maximum sizes of a segment, whatever its settings, and of a shared journal. Lower ones make a test reach
-     * them.
+     * The maximum sizes of a segment, whatever its settings, of a shared journal, and of what an automatic limit keeps
+     * without room. Lower ones make a test reach them.
      */
-    record Sizes(long segmentBytes, long sharedJournalBytes) {
+    record Sizes(long segmentBytes, long sharedJournalBytes, long guaranteedBytes) {
         static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 4L * 1024 * 1024);
+
+        Sizes(long segmentBytes, long sharedJournalBytes) {
+            this(segmentBytes, sharedJournalBytes, Long.MAX_VALUE);
+        }
     }
 
     private final Disk disk;
@@ -63,7 +67,8 @@ public final class DiskLogStore implements LogStore {
                 unreadable,
                 new VolumeUsage(),
                 new CompressionSlots(),
-                sizes.segmentBytes());
+                new ConcurrentHashMap<>(),
+                sizes);
     }
 
     public static LogId id(Path directory) {

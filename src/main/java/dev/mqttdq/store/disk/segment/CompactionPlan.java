@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class CompactionPlan {
 
     /** The maximum overhead of a record whose neighbours are settled. */
-    private static final int RECORD_BYTES = 64;
+    static final int RECORD_BYTES = 64;
     /** The maximum overhead of a file. */
     private static final int FILE_BYTES = 64 * 1024;
 
@@ -25,17 +25,24 @@ public final class CompactionPlan {
      *
      * @param from the first offset
      * @param to the offset after the last
+     * @param rewrittenBytes the compacted size without the file overhead
+     * @param compressed whether a segment is compressed, so that its replacement must be too
      */
-    public record Fill(long from, long to, Totals left) {
+    public record Fill(long from, long to, Totals left, long rewrittenBytes, boolean compressed) {
 
-        /** The compacted size without the file overhead. */
-        long rewrittenBytes() {
-            return left.bytes() + left.messages() * RECORD_BYTES;
+        /** Of uncompressed segments. */
+        Fill(long from, long to, Totals left) {
+            this(from, to, left, left.bytes() + left.messages() * RECORD_BYTES, false);
         }
 
         /** The size of the compacted file. */
         public long rewrittenFileBytes() {
             return rewrittenBytes() + FILE_BYTES;
+        }
+
+        /** What a compaction reads or writes, whichever is more. */
+        long copiedBytes() {
+            return Math.max(left.bytes(), rewrittenBytes);
         }
 
         boolean isSparse() {
@@ -53,7 +60,12 @@ public final class CompactionPlan {
         }
 
         Fill and(Fill next) {
-            return new Fill(from, next.to, left.plus(next.left));
+            return new Fill(
+                    from,
+                    next.to,
+                    left.plus(next.left),
+                    rewrittenBytes + next.rewrittenBytes,
+                    compressed || next.compressed);
         }
     }
 
@@ -61,7 +73,7 @@ public final class CompactionPlan {
      * Chooses the segments whose compaction frees the most space.
      *
      * @param fills all sealed segments, in order
-     * @param maxBytes the maximum size to write in one step, unless a single segment exceeds it
+     * @param maxBytes the maximum size to copy in one step, unless a single segment exceeds it
      * @return null if no compaction is worthwhile
      */
     public static @Nullable Fill choose(List<Fill> fills, long maxBytes) {
@@ -74,7 +86,7 @@ public final class CompactionPlan {
         for (Fill fill : fills) {
             if (!fill.isSparse()) {
                 run = null;
-            } else if (run == null || run.and(fill).rewrittenBytes() > maxBytes) {
+            } else if (run == null || run.and(fill).copiedBytes() > maxBytes) {
                 run = fill;
             } else {
                 run = run.and(fill);

@@ -56,6 +56,9 @@ public final class Segment {
     /** The initial size of MVStore's write buffer. */
     private static final int WRITE_BUFFER_BYTES = 1024 * 1024;
 
+    /** What a run of records costs in a compressed file beyond its share, because a gap ends a block. */
+    private static final int RUN_BYTES = 512;
+
     private Path file;
     private final Disk disk;
     private final long firstOffset;
@@ -65,6 +68,10 @@ public final class Segment {
     private long endPosition;
     private long fileBytes;
     private Totals unsettled = Totals.NONE;
+
+    /** The runs of unsettled records; only kept up to date in a compressed segment. */
+    private long runs;
+
     private boolean writable;
     private boolean compressed;
     private boolean cachesPages = true;
@@ -232,21 +239,45 @@ public final class Segment {
         return unsettled;
     }
 
-    void setUnsettled(long messages, long bytes) {
+    void setUnsettled(long messages, long bytes, SettledOffsets settled) {
         long all = endPosition - startPosition;
         // The size to which the file would shrink without its settled records.
         long share = all == 0 ? fileBytes : (long) ((double) fileBytes * bytes / all);
+        if (compressed && runs > 1) {
+            share = Math.max(share, scatteredShare(messages, bytes, share, settled));
+        }
         unsettled = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
+    }
+
+    /** Short runs hardly compress, so deleting every other record frees nothing. */
+    private long scatteredShare(long messages, long bytes, long share, SettledOffsets settled) {
+        long uncompressed = bytes + messages * CompactionPlan.RECORD_BYTES;
+        long rewritten = Math.min(uncompressed, share + (runs - 1) * RUN_BYTES);
+        double rest = (double) (endOffset - settled.next(presentFrom)) / (endOffset - presentFrom);
+        return Math.min(rewritten, (long) (fileBytes * rest));
+    }
+
+    /** Counts the runs after a record was added to the settled offsets. */
+    void noteSettled(long offset, SettledOffsets settled) {
+        if (compressed) {
+            boolean continuesBefore = offset > firstOffset && !settled.contains(offset - 1);
+            boolean continuesAfter = offset + 1 < endOffset && !settled.contains(offset + 1);
+            if (continuesBefore == continuesAfter) {
+                runs += continuesBefore ? 1 : -1;
+            }
+        }
     }
 
     /** Counts the unsettled records, which reads their positions. */
     void count(SettledOffsets settled) {
         long messages = 0;
         long bytes = 0;
+        runs = 0;
         Block block = null;
         for (long from = settled.next(firstOffset); from < endOffset; ) {
             long to = Math.min(settled.nextSettled(from), endOffset);
             messages += to - from;
+            runs++;
             if (from <= presentFrom && scanned == null) {
                 // Spares a start from opening each file of a long backlog twice.
                 bytes -= startPosition;
@@ -258,7 +289,7 @@ public final class Segment {
             bytes += position(to, block);
             from = settled.next(to);
         }
-        setUnsettled(messages, bytes);
+        setUnsettled(messages, bytes, settled);
     }
 
     @Nullable

@@ -98,7 +98,7 @@ public final class Segments {
     /** Updates the unsettled totals and the file size of a segment. */
     private void updateTotals(Segment segment, long messages, long bytes) {
         Totals before = segment.unsettled();
-        segment.setUnsettled(before.messages() + messages, before.bytes() + bytes);
+        segment.setUnsettled(before.messages() + messages, before.bytes() + bytes, settled);
         totals = totals.minus(before).plus(segment.unsettled());
     }
 
@@ -177,12 +177,26 @@ public final class Segments {
         return messages;
     }
 
+    /** The share of the oldest segment that has unsettled messages; 0 if there is none. */
+    public long oldestShare() {
+        return segments.values().stream()
+                .mapToLong(segment -> segment.unsettled().diskShare())
+                .filter(share -> share > 0)
+                .findFirst()
+                .orElse(0);
+    }
+
     private boolean isComplete(Segment segment) {
         return !segment.equals(tail) && !segment.equals(journalOnly);
     }
 
     private Fill fill(Segment segment) {
-        return new Fill(segment.firstOffset(), segmentEnd(segment.firstOffset()), segment.unsettled());
+        long from = segment.firstOffset();
+        Totals left = segment.unsettled();
+        if (segment.isCompressed()) {
+            return new Fill(from, segmentEnd(from), left, left.diskShare(), true);
+        }
+        return new Fill(from, segmentEnd(from), left);
     }
 
     /** Seals the active segment if it is larger than this and nearly all settled. */
@@ -499,7 +513,9 @@ public final class Segments {
     }
 
     public void settle(long offset, int bytes) {
-        updateTotals(segment(offset), -1, -bytes);
+        Segment segment = segment(offset);
+        segment.noteSettled(offset, settled);
+        updateTotals(segment, -1, -bytes);
     }
 
     public boolean hasConsumed(long idleTailBytes) {

@@ -12,10 +12,13 @@ import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.disk.log.DiskLogStore;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.BridgeLogs;
+import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.engine.PartitionLog;
+import dev.mqttdq.testkit.InMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -40,7 +43,7 @@ class InterruptedLayoutChangeTest {
     private boolean alive;
 
     static IntStream seeds() {
-        return IntStream.rangeClosed(1, 40);
+        return IntStream.rangeClosed(1, Integer.getInteger("power-failure.seeds", 40));
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -76,9 +79,67 @@ class InterruptedLayoutChangeTest {
                 .containsExactly(1L, 2L, 3L, 4L);
     }
 
+    /** The bridge may be enabled again before an interrupted attempt is repeated. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void aQueueThatIsSetAsideIsFoundOnceAndRecovered(int seed, @TempDir(factory = InMemory.class) Path directory)
+            throws IOException {
+        SimulatedDisk.assumeSupported();
+        Random random = new Random(new Random(seed).nextLong());
+        Path data = Files.createDirectory(directory.resolve("data"));
+        disk = new SimulatedDisk(data, Files.createDirectory(directory.resolve("links")), random);
+        LogId root = DiskLogStore.id(data.resolve("bridges").resolve("up"));
+        BridgeLogs.Layout layout = open(root, "up", "up", 2);
+        append(layout.current().get(1), 3);
+        append(layout.deadLetters(), 2);
+
+        for (int attempt = 0; recordsOf(root) > 0; attempt++) {
+            crashAtSomeFsync(random, 7);
+            disk.bridgeLogs().setAside(root, OrphanQueue.nameOfDisabled("up", Instant.ofEpochSecond(attempt)));
+            if (alive) {
+                disk.failPower();
+            }
+            disk.reboot();
+            if (random.nextBoolean()) {
+                open(root, "up", "up", 2);
+            }
+        }
+
+        List<OrphanQueue> orphans = disk.bridgeLogs().orphans(List.of(root));
+        assertThat(orphans).hasSize(1);
+        assertThat(recordsOf(orphans.get(0).directory())).isEqualTo(5);
+        String name = random.nextBoolean() ? "up" : "other";
+        LogId target = DiskLogStore.id(data.resolve("bridges").resolve(name));
+        do {
+            crashAtSomeFsync(random);
+            open(target, name, orphans.get(0).bridge(), 2);
+            if (!alive) {
+                disk.reboot();
+            }
+        } while (!alive);
+        disk.beforeSync(0, () -> {});
+        assertThat(recordsOf(target)).isEqualTo(5);
+        assertThat(disk.bridgeLogs().orphans(List.of(root, target))).allMatch(left -> recordsOf(left.directory()) == 0);
+    }
+
+    private long recordsOf(LogId root) {
+        BridgeLogs logs = disk.bridgeLogs();
+        if (!logs.holdsQueue(root)) {
+            return 0;
+        }
+        return logs.layout(root).all().stream()
+                .filter(id -> Files.exists(DiskLogStore.directory(id)))
+                .mapToLong(this::records)
+                .sum();
+    }
+
     private void crashAtSomeFsync(Random random) {
+        crashAtSomeFsync(random, 16);
+    }
+
+    private void crashAtSomeFsync(Random random, int among) {
         alive = true;
-        disk.beforeSync(1 + random.nextInt(16), () -> {
+        disk.beforeSync(1 + random.nextInt(among), () -> {
             alive = false;
             if (random.nextBoolean()) {
                 disk.failPower();

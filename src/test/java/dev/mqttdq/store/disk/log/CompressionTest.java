@@ -22,6 +22,8 @@ import java.util.Set;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which segments are compressed, and when. */
 class CompressionTest {
@@ -103,6 +105,51 @@ class CompressionTest {
                 open("a", SETTINGS, offset -> offset == 3_000 ? ReadingsLog.noise(1, 50_000) : NUMBERS.apply(offset))) {
             assertThat(readings.verify()).isEqualTo(6_000);
             assertThat(readings.log.problem()).isNull();
+        }
+    }
+
+    /** Topics that alternate leave short runs, and topics in bursts leave long ones. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 200})
+    void afterDeletionsByTopicTheShareStillDescribesTheFiles(int run) {
+        try (ReadingsLog readings = open("a", settings(MEGABYTE, PartitionSettings.Use.BRIDGE), NUMBERS)) {
+            readings.fill(12, 4 * BATCH);
+            readings.reclaimAll();
+            long sealed = readings.firstOffsetOfSegment(12);
+            Totals before = readings.log.totals();
+            long tailBytes = readings.files(".seg").get(12).toFile().length();
+
+            for (long offset = 0; offset < sealed; offset += 8L * run) {
+                readings.settleWithoutCheckpoint(offset + run, Math.min(sealed, offset + 8L * run));
+            }
+            readings.log.checkpoint().join();
+            readings.reclaimAll();
+
+            Totals after = readings.log.totals();
+            assertThat(after.diskShare()).isLessThanOrEqualTo(before.diskShare());
+            if (run == 1) {
+                assertThat(after.diskShare() - tailBytes).isGreaterThan((after.fileBytes() - tailBytes) / 2);
+            } else {
+                assertThat(after.diskShare() - tailBytes).isLessThan((before.diskShare() - tailBytes) / 2);
+            }
+            assertThat(readings.verify()).isEqualTo(after.messages());
+        }
+    }
+
+    @Test
+    void aSparseCompressedSegmentIsCompactedAndStaysCompressed() throws IOException {
+        PartitionSettings queue = settings(4 * MEGABYTE, PartitionSettings.Use.QUEUE);
+        try (ReadingsLog readings = open("a", queue, ReadingsLog.JSON)) {
+            readings.fill(1, BATCH);
+            readings.reclaimAll();
+            long before = Files.size(readings.files(".seg").get(0));
+            long sealed = readings.firstOffsetOfSegment(1);
+
+            readings.settle(sealed / 4, sealed);
+            readings.reclaimAll();
+
+            assertThat(Files.size(readings.files(".seg").get(0))).isLessThan(before / 3);
+            assertThat(readings.verify()).isEqualTo(readings.log.totals().messages());
         }
     }
 

@@ -25,6 +25,7 @@ public final class FaultyDisk implements Disk {
     private volatile String reason = "No space left on device";
     private final AtomicReference<@Nullable Runnable> onFailure = new AtomicReference<>();
     private volatile long usableBytes = Long.MAX_VALUE;
+    private volatile long totalBytes;
     private volatile Watcher watcher = new Watcher() {};
 
     /** Sees what is about to be done, on the thread that does it. */
@@ -123,6 +124,11 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
+    public long totalBytes(Path directory) {
+        return totalBytes;
+    }
+
+    @Override
     public long usableBytes(Path directory) {
         return usableBytes;
     }
@@ -142,6 +148,10 @@ public final class FaultyDisk implements Disk {
     /** Tells that so many bytes are left. */
     void leave(long bytes) {
         usableBytes = bytes;
+    }
+
+    void resize(long bytes) {
+        totalBytes = bytes;
     }
 
     void heal() {

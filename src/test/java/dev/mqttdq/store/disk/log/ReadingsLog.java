@@ -83,8 +83,12 @@ final class ReadingsLog implements AutoCloseable {
     }
 
     void settle(long from, long to) {
-        read(from, to, record -> log.settle(record.offset(), record.size()));
+        settleWithoutCheckpoint(from, to);
         log.checkpoint().join();
+    }
+
+    void settleWithoutCheckpoint(long from, long to) {
+        read(from, to, record -> log.settle(record.offset(), record.size()));
     }
 
     void step() {

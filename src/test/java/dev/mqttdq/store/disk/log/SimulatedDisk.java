@@ -325,6 +325,20 @@ public final class SimulatedDisk {
         sizes = new DiskLogStore.Sizes(segmentBytes, sharedJournalBytes);
     }
 
+    /** What an automatic limit keeps without room. Applies to the next {@link #engine}. */
+    public void guaranteeOnly(long bytes) {
+        sizes = new DiskLogStore.Sizes(sizes.segmentBytes(), sizes.sharedJournalBytes(), bytes);
+    }
+
+    /** While space is scarce, writes succeed, but less than a quarter of the volume is free. */
+    public void setScarce(boolean scarce) {
+        disk.resize(scarce ? Long.MAX_VALUE : 0);
+    }
+
+    public boolean hasRoom() {
+        return disk.totalBytes(root) == 0 && disk.usableBytes(root) > 0;
+    }
+
     public void observe(Consumer<Event> events) {
         observer = events;
     }

@@ -1,0 +1,121 @@
+package dev.mqttdq.lifecycle;
+
+import dev.mqttdq.loop.Waiter;
+import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.store.StoreFutures;
+import dev.mqttdq.store.engine.BridgeLogs;
+import dev.mqttdq.store.engine.Engine;
+import dev.mqttdq.store.engine.LogStore;
+import dev.mqttdq.store.engine.OrphanQueue;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The queue of a bridge that does not run. Its methods block, and throw {@code StorageException}. Used once, on the
+ * bridge manager's thread.
+ */
+public final class ClosedQueue {
+
+    private static final Logger log = LoggerFactory.getLogger(ClosedQueue.class);
+
+    private final String bridge;
+    private final LogId root;
+    private final LogStore store;
+    private final Function<LogId, CompletableFuture<PartitionQueue>> opener;
+    private final Waiter waiter;
+    private final BridgeLogs logs;
+
+    /** Whether a count may be too low. */
+    private boolean unreadable;
+
+    /** @param opener opens a log without limits */
+    public ClosedQueue(
+            String bridge,
+            LogId root,
+            Engine engine,
+            Function<LogId, CompletableFuture<PartitionQueue>> opener,
+            Waiter waiter) {
+        this.bridge = bridge;
+        this.root = root;
+        this.opener = opener;
+        this.waiter = waiter;
+        store = engine.logs();
+        logs = engine.bridgeLogs();
+    }
+
+    /** Those of the backlog and the dead letters. */
+    public long messages() {
+        return count(logs.layout(root).all());
+    }
+
+    public long copies() {
+        return count(List.of(logs.delivered(root)));
+    }
+
+    /**
+     * Keeps the queue of a disabled bridge as an orphan with a dated name. An empty queue is deleted.
+     *
+     * @param beforeRename receives that name
+     */
+    public void setAside(Instant now, Consumer<String> beforeRename) {
+        if (!logs.holdsQueue(root)) {
+            logs.delete(root);
+            return;
+        }
+        BridgeLogs.Layout layout = logs.layout(root);
+        long queued = count(Stream.concat(Stream.of(layout.current()), layout.earlier().stream())
+                .flatMap(List::stream)
+                .toList());
+        long deadLetters = count(List.of(layout.deadLetters()));
+        if (queued + deadLetters == 0 && !unreadable) {
+            logs.delete(root);
+            return;
+        }
+        String name = unusedName(now);
+        beforeRename.accept(name);
+        logs.setAside(root, name);
+        log.warn(
+                "{}: disabled in the configuration; its {} queued messages and {} dead letters are set aside as the"
+                        + " orphaned queue {}; send them with renamed_from, or delete that queue",
+                bridge,
+                queued,
+                deadLetters,
+                name);
+    }
+
+    private String unusedName(Instant now) {
+        Instant when = now;
+        while (logs.find(OrphanQueue.nameOfDisabled(bridge, when)).isPresent()) {
+            when = when.plusSeconds(1);
+        }
+        return OrphanQueue.nameOfDisabled(bridge, when);
+    }
+
+    private long count(List<LogId> ids) {
+        long messages = 0;
+        for (LogId id : ids) {
+            if (store.exists(id)) {
+                PartitionSnapshot stored = read(id);
+                messages += stored.messages();
+                unreadable |= stored.broken();
+            }
+        }
+        return messages;
+    }
+
+    private PartitionSnapshot read(LogId id) {
+        CompletableFuture<PartitionQueue> opening = opener.apply(id);
+        waiter.awaitCompletion(opening);
+        try (PartitionQueue open = StoreFutures.await(opening)) {
+            return open.snapshot();
+        }
+    }
+}

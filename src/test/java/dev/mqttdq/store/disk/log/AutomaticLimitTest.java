@@ -1,0 +1,258 @@
+package dev.mqttdq.store.disk.log;
+
+import static dev.mqttdq.store.QueueFixture.MEGABYTE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.file.Disk;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.PartitionSettings.Growth;
+import dev.mqttdq.store.QueueFixture;
+import dev.mqttdq.store.QueueLimits;
+import dev.mqttdq.store.partition.PartitionQueues;
+import dev.mqttdq.testkit.InMemory;
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Partitions with a guaranteed size of 2 MB, on a volume of 24 MB whose free space follows their files. */
+@Execution(ExecutionMode.CONCURRENT)
+class AutomaticLimitTest {
+
+    private static final long VOLUME = 24 * MEGABYTE;
+    private static final long GUARANTEED = 2 * MEGABYTE;
+    private static final int PICTURE = 50_000;
+
+    private static final PartitionSettings WRITTEN = new PartitionSettings(MEGABYTE, GUARANTEED, false);
+    private static final PartitionSettings BACKLOG = WRITTEN.growing(Growth.BACKLOG);
+    private static final PartitionSettings DEAD_LETTERS = new PartitionSettings(
+                    MEGABYTE / 2,
+                    Long.MAX_VALUE,
+                    false,
+                    PartitionSettings.Use.QUEUE,
+                    new QueueLimits(Long.MAX_VALUE, GUARANTEED, Long.MAX_VALUE))
+            .growing(Growth.DEAD_LETTERS);
+
+    @TempDir(factory = InMemory.class)
+    Path directory;
+
+    private volatile long otherFiles;
+    private volatile long quota = Long.MAX_VALUE;
+
+    private final Disk disk = new Disk() {
+        @Override
+        public long totalBytes(Path any) {
+            return VOLUME;
+        }
+
+        @Override
+        public long usableBytes(Path any) {
+            return Math.max(0, VOLUME - otherFiles - sizeOf(directory.toFile()));
+        }
+
+        @Override
+        public long reserveBytes(Path any) {
+            return 64 * 1024;
+        }
+
+        @Override
+        public FileChannel create(Path file) throws IOException {
+            if (file.toString().endsWith(".seg") && sizeOf(directory.toFile()) > quota) {
+                throw new IOException("Disk quota exceeded");
+            }
+            return Disk.super.create(file);
+        }
+    };
+
+    private final PartitionQueues queues = new PartitionQueues(
+            new DiskLogStore(InstantSource.system(), disk), InstantSource.system(), System::nanoTime);
+
+    @Test
+    void aBacklogFillsThreeQuartersAndThenDropsAsMuchAsArrives() {
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 250);
+            assertThat(queue.counters.drop()).isZero();
+
+            append(queue, 150);
+            long kept = queue.settledSnapshot().messages();
+            append(queue, 100);
+
+            assertThat(queue.settledSnapshot().messages()).isBetween(kept - 2, kept + 10);
+            assertThat(disk.usableBytes(directory)).isBetween(VOLUME / 4 - MEGABYTE, VOLUME / 4 + MEGABYTE);
+            assertThat(queue.counters.drop(DropReason.OVERFLOW)).isEqualTo(queue.counters.drop());
+        }
+    }
+
+    @Test
+    void aWrittenLimitIgnoresTheRoom() {
+        try (QueueFixture queue = open("a", WRITTEN)) {
+            append(queue, 100);
+
+            assertThat(queue.settledSnapshot().diskShare()).isLessThanOrEqualTo(GUARANTEED);
+        }
+    }
+
+    @Test
+    void withoutRoomTheGuaranteedSizeIsKept() {
+        otherFiles = VOLUME * 3 / 4;
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 100);
+
+            assertThat(queue.settledSnapshot().diskShare()).isBetween(GUARANTEED - 2 * PICTURE, GUARANTEED);
+        }
+    }
+
+    @Test
+    void anotherProgramCutsNoBacklogAlsoAcrossARestart() {
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+            otherFiles = VOLUME / 2;
+            append(queue, 5);
+            assertThat(queue.settledSnapshot().messages()).isBetween(148L, 151L);
+        }
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            assertThat(queue.settledSnapshot().messages()).isBetween(148L, 151L);
+            append(queue, 5);
+            assertThat(queue.settledSnapshot().messages()).isBetween(146L, 152L);
+        }
+    }
+
+    @Test
+    void smallMessagesDoNotEachDropALargeOne() {
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+            otherFiles = VOLUME / 2;
+            for (int i = 0; i < 100; i++) {
+                queue.append("21.5");
+            }
+            queue.settledSnapshot();
+
+            assertThat(queue.counters.drop()).isBetween(1L, 3L);
+        }
+    }
+
+    @Test
+    void aBacklogThatDrainsWithoutRoomDropsNothing() {
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+            otherFiles = VOLUME / 2;
+            for (int i = 0; i < 10; i++) {
+                queue.publish(queue.take(4));
+                queue.settledSnapshot();
+                append(queue, 2);
+            }
+            queue.settledSnapshot();
+
+            assertThat(queue.counters.drop()).isZero();
+        }
+    }
+
+    @Test
+    void aDiskThatAnotherProgramHasFilledKeepsTheBacklog() {
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+            otherFiles = VOLUME;
+            CompletableFuture<Void> waiting = queue.appendAsync(QueueFixture.message(new byte[PICTURE]));
+            await().until(() -> queue.queue.snapshot().broken());
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(150);
+
+            otherFiles = 0;
+
+            QueueFixture.await(waiting);
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(151);
+        }
+    }
+
+    @Test
+    void aLargeBacklogGivesWayToTheGuaranteedSizeOfOthers() {
+        PartitionSettings larger = new PartitionSettings(MEGABYTE / 4, 4 * GUARANTEED, false).growing(Growth.BACKLOG);
+        try (QueueFixture large = open("a", larger);
+                QueueFixture late = open("b", larger)) {
+            append(large, 360);
+            long dropped = large.counters.drop();
+
+            append(late, 140);
+
+            assertThat(late.counters.drop()).isZero();
+            assertThat(large.counters.drop() - dropped).isBetween(10L, 140L);
+        }
+    }
+
+    @Test
+    void aQuotaCountsAsNoRoom() {
+        quota = 6 * MEGABYTE;
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 160);
+
+            assertThat(queue.settledSnapshot().diskShare()).isBetween(quota - MEGABYTE, quota + MEGABYTE);
+        }
+    }
+
+    @Test
+    void publishersWaitOnlyWithoutRoom() {
+        try (QueueFixture queue = open("a", BACKLOG.waitingWhenFull(true))) {
+            append(queue, 100);
+            otherFiles = VOLUME * 2 / 3;
+            await().until(() -> queue.queue.snapshot().waitsAtLimit());
+            CompletableFuture<Void> waiting = queue.appendAsync(QueueFixture.message(new byte[PICTURE]));
+
+            otherFiles = 0;
+
+            QueueFixture.await(waiting);
+            assertThat(queue.counters.drop()).isZero();
+        }
+    }
+
+    @Test
+    void deadLettersYieldBeforeABacklog() {
+        try (QueueFixture letters = open("dead", DEAD_LETTERS);
+                QueueFixture backlog = open("a", BACKLOG)) {
+            append(letters, 200);
+            assertThat(letters.counters.drop()).isZero();
+
+            append(backlog, 125);
+
+            await().until(() -> letters.counters.drop(DropReason.LIMIT) > 0);
+            assertThat(letters.settledSnapshot().messages()).isGreaterThan(150);
+            assertThat(backlog.counters.drop()).isZero();
+        }
+    }
+
+    @Test
+    void deadLettersKeepTheirGuaranteedSize() {
+        try (QueueFixture letters = open("dead", DEAD_LETTERS)) {
+            append(letters, 100);
+
+            otherFiles = VOLUME * 3 / 4;
+
+            await().until(() -> letters.queue.snapshot().liveBytes() <= GUARANTEED);
+            assertThat(letters.settledSnapshot().liveBytes()).isGreaterThan(GUARANTEED - 2 * PICTURE);
+        }
+    }
+
+    private QueueFixture open(String name, PartitionSettings settings) {
+        return QueueFixture.open(directory.resolve(name), settings, queues);
+    }
+
+    private static void append(QueueFixture queue, int pictures) {
+        for (int i = 0; i < pictures; i++) {
+            queue.append(QueueFixture.message(new byte[PICTURE]));
+        }
+    }
+
+    private static long sizeOf(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(AutomaticLimitTest::sizeOf).sum();
+    }
+}
