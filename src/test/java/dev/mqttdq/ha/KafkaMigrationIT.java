@@ -151,6 +151,43 @@ class KafkaMigrationIT {
         }
     }
 
+    /** Its limit is unknown while it is an orphan, and Kafka counts the compressed backlog in full. */
+    @Test
+    void aCompressedOrphanIsRecoveredWholeUnderItsFormerLimit() throws Exception {
+        KafkaCluster kafka = KafkaCluster.shared();
+        writeProperties(kafka, "orphan");
+        String limited = CONFIG + "bridges.a { buffer_pool_size = 1, queue.max_total_bytes = 2MB }";
+        try (Site site = new Site(kafka, "orphan", directory, 1, limited);
+                UserShell shell = new UserShell(directory, Map.of());
+                Publisher publisher = Publisher.to(site.local).payloadBytes(2_000)) {
+            Path file = directory.resolve("bridges.conf");
+            configureDisk(site, 1);
+            site.remote.stop();
+            try (ServiceProcess old = ServiceProcess.builder("orphan-disk", directory.resolve("data"))
+                    .property("mqtt-dq.config-file", file.toString())
+                    .start()
+                    .awaitReady()) {
+                eventually(
+                        () -> assertThat(old.bridge("a").path("local_connected").asBoolean())
+                                .isTrue());
+                publisher.publishEach(2_000, 1, "a/1");
+                old.status().await("a", stats -> stats.enqueue() == 2_000);
+                old.terminate();
+            }
+            WholeFile.write(file, "bridges {}");
+
+            assertThat(shell.run(documented("sh", "migrate"))).contains("Copied 2000 messages");
+
+            site.startAll();
+            eventually(() -> assertThat(
+                            site.any().bridge("a").path("local_connected").asBoolean())
+                    .isTrue());
+            publisher.publishEach(1, 1, "a/1");
+            eventually(() ->
+                    assertThat(site.any().bridge("a").path("buffered").asInt()).isEqualTo(2_001));
+        }
+    }
+
     private void assertReturnToDisk(Site site, ServiceProcess.Builder disk) throws IOException {
         site.remote.stop();
         Path classes = directory.resolve("classes.txt");

@@ -28,6 +28,7 @@ import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.kafka.KafkaImport;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -98,11 +99,13 @@ public final class Migration {
                         queues.stream().map(queue -> disk.queueLog(queue.id())))
                 .filter(disk.logs()::exists)
                 .forEach(log -> open(sources, log).close());
-        for (BridgeSettings bridge : configuration.bridges().values()) {
-            BridgeLogs.Layout layout = bridges.get(bridge.name());
-            if (layout != null) {
-                requireWithinLimit(bridge, layout);
-            }
+        bridges.forEach(this::requireWithinLimits);
+        for (QueueDefinition queue : queues) {
+            requireWithin(
+                    queue.settings().deadLetterBytes(),
+                    List.of(disk.deadLetterLog(queue.id())),
+                    "queue " + Printable.of(queue.name()),
+                    "its dead_letter_bytes");
         }
         QueueRegistry.compact(disk.catalog(), configuration.queues());
         try (KafkaImport target = new KafkaImport(configuration.engine(), bundles, marker.id(), nanoTime)) {
@@ -119,22 +122,39 @@ public final class Migration {
     }
 
     /**
-     * Kafka counts uncompressed records, so the first new message would drop most of a compressed backlog. Earlier
-     * generations receive no messages, and so drop none.
+     * Kafka counts uncompressed records, and its automatic limits are constants, so it would drop much of what the disk
+     * keeps. Earlier generations have no size limit.
      */
-    private void requireWithinLimit(BridgeSettings bridge, BridgeLogs.Layout layout) {
+    private void requireWithinLimits(String name, BridgeLogs.Layout layout) {
+        BridgeSettings bridge = configuration.bridges().get(name);
+        String subject = "bridge " + Printable.of(name);
+        List<LogId> deadLetters = List.of(layout.deadLetters());
+        if (bridge == null) {
+            requireWithin(
+                    StorageSettings.GUARANTEED_DEAD_LETTER_BYTES,
+                    deadLetters,
+                    "orphaned " + subject,
+                    "the queue.dead_letter_bytes of a bridge that recovers it first");
+            return;
+        }
         StorageSettings queue = bridge.queue();
-        long largest = layout.current().stream()
+        if (queue.whenFull() == StorageSettings.WhenFull.DROP_OLDEST) {
+            requireWithin(queue.maxTotalBytes(), layout.current(), subject, "its queue.max_total_bytes");
+        }
+        requireWithin(queue.deadLetterBytes(), deadLetters, subject, "its queue.dead_letter_bytes");
+    }
+
+    private void requireWithin(long limit, List<LogId> logs, String subject, String setting) {
+        long largest = logs.stream()
                 .filter(disk.logs()::exists)
                 .mapToLong(this::recordBytes)
                 .max()
                 .orElse(0);
-        if (queue.whenFull() == StorageSettings.WhenFull.DROP_OLDEST && largest > queue.maxTotalBytes()) {
+        if (largest > limit) {
             throw new StorageException(
                     StorageException.Kind.FULL,
-                    "bridge " + Printable.of(bridge.name()) + " would drop messages on Kafka, which counts them"
-                            + " uncompressed; raise its queue.max_total_bytes above " + ((largest >> 20) + 1)
-                            + "MB, the size of its largest partition");
+                    subject + " would drop messages on Kafka, which counts them uncompressed; raise " + setting
+                            + " above " + ((largest >> 20) + 1) + "MB, the size of its largest partition");
         }
     }
 
@@ -156,9 +176,17 @@ public final class Migration {
             String name = byName.containsKey(orphan.bridge())
                     ? orphan.bridge() + "-" + ClientIdHash.of(orphan.directory().location())
                     : orphan.bridge();
-            byName.put(name, logs.layout(orphan.directory()));
+            byName.put(name, asEarlierGeneration(logs.layout(orphan.directory()), orphan.directory()));
         }
         return byName;
+    }
+
+    /** The limit with which an orphan will be recovered is unknown, and none applies to an earlier generation. */
+    private static BridgeLogs.Layout asEarlierGeneration(BridgeLogs.Layout layout, LogId root) {
+        List<List<LogId>> earlier = new ArrayList<>(layout.earlier());
+        earlier.add(layout.current());
+        LogId missing = new LogId(root.location() + "/none");
+        return new BridgeLogs.Layout(List.of(missing), earlier, layout.deadLetters());
     }
 
     private long copyAll(Map<String, BridgeLogs.Layout> bridges, List<QueueDefinition> queues, KafkaImport target) {
