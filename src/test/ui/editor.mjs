@@ -148,7 +148,7 @@ async function showsWhatSavingDoes() {
   await page.locator('.field.bad').waitFor({state: 'detached'});
   await button('Review …').click();
   const plan = await dialog.innerText();
-  for (const step of [/Reconnect the destination of to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Purge the queue of plant-north/]) {
+  for (const step of [/Reconnect the destination of to-cloud/, /Reconfigure plant-south/, /Rename lab to laboratory/, /Disable plant-north/]) {
     assert.match(plan, step);
   }
   assert.doesNotMatch(plan, /Reconnect the source/);

@@ -66,8 +66,8 @@ export function Editor({place: [section, name], config, current, bridges, done})
                 onClick=${() => { setBroken(null); config.discard(); }}>Discard</button>
         <button class="primary" disabled=${blocked} onClick=${review} title="Ctrl+S">Review …</button>
       </div>`}
-    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0}
-                action=${plan?.disabled.length > 0 ? 'Save and purge' : 'Save'}
+    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0 || plan?.losses?.length > 0}
+                action="Save"
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
       ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source}>
         <${Changes} schema=${config.schema} saved=${base.tree} draft=${tree} renamed=${plan.renamed} />
@@ -140,7 +140,7 @@ function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
 
 /** What the service would do, for those who decide. */
 function Plan({change, bridges, source, children}) {
-  const purged = change.disabled.map(name => {
+  const disabled = change.disabled.map(name => {
     const bridge = bridges.find(one => one.name === name);
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
   });
@@ -160,13 +160,13 @@ function Plan({change, bridges, source, children}) {
     ['Replace the password of', change.passwords_changed ?? [], 'connections with the current password are closed'],
     ['Widen the permissions of', change.permissions_widened ?? [], 'an allow rule is added, or a deny rule is lifted'],
     ['Remove the settings', change.removed_settings ?? [], 'they are deleted from the file'],
-    ['Purge the queue of', purged, 'disabling a bridge deletes its backlog'],
+    ['Disable', disabled, 'its queue is set aside as an orphan, and it starts empty'],
   ].filter(([, bridges]) => bridges.length > 0);
   return html`
     <ul class="plan">
-      ${losses.map(loss => html`<li key=${loss} class="bad"><strong>Message loss</strong> ${loss}</li>`)}
+      ${losses.map(loss => html`<li key=${loss} class="bad"><strong>Stored messages</strong> ${loss}</li>`)}
       ${steps.map(([step, bridges, remark]) => html`
-        <li key=${step} class=${step.startsWith('Purge') ? 'bad' : ''}>
+        <li key=${step} class=${step === 'Disable' ? 'bad' : ''}>
           <strong>${step}</strong> <b>${bridges.join(', ')}</b> <small>${remark}</small>
         </li>`)}
       ${steps.length === 0 && html`<li>No bridge is affected.</li>`}

@@ -24,6 +24,9 @@ public final class DropEstimate {
     /** A hung disk must not hold up a reload for long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+    /** One commit can add this much overhead and journal content to the files. */
+    private static final long NEARLY_FULL_BYTES = 128 << 10;
+
     private static final int WINDOWS = 20;
     private static final int WINDOW_MESSAGES = 1_000;
     private static final long WINDOW_BYTES = 1 << 20;
@@ -49,8 +52,60 @@ public final class DropEstimate {
         return bytes <= maxBytes ? 0 : share(bytes - maxBytes, bytes);
     }
 
+    /** None in a partition that has no size limit, such as one of an earlier generation. */
     public long aboveFileBytes(long maxBytes) {
-        return stored.diskShare() <= maxBytes ? 0 : StoredMessages.answer(partition.countOverflow(maxBytes), TIMEOUT);
+        if (stored.diskShare() <= maxBytes || stored.limitBytes() == Long.MAX_VALUE) {
+            return 0;
+        }
+        return Math.min(messages() - 1, StoredMessages.answer(partition.countOverflow(maxBytes), TIMEOUT));
+    }
+
+    /** Whether this limit drops nothing now, but so little is left that a few more messages may reach it. */
+    public boolean nearlyFills(long maxBytes) {
+        long left = maxBytes - stored.diskShare();
+        boolean isLimited = stored.limitBytes() < Long.MAX_VALUE;
+        return isLimited && left >= 0 && left < Math.min(NEARLY_FULL_BYTES, stored.diskShare());
+    }
+
+    /** The messages that a later one of their topic replaces, if one for each interval between arrivals is kept. */
+    public long thinned(Duration interval, InstantSource clock) {
+        Map<UUID, ThinnedTopic> topics = new HashMap<>();
+        long sampled = sample(message -> topics.computeIfAbsent(hash(message.topic()), any -> new ThinnedTopic())
+                .add(message.arrivedAtMillis(), interval.toMillis()));
+        long seen = topics.values().stream().mapToLong(topic -> topic.replaced).sum();
+        if (sampled == 0 || sampled >= messages()) {
+            return seen;
+        }
+        // With many topics, a window has too few messages of each. The age still bounds how many stay.
+        long ageMillis = clock.millis() - AgeClock.corrected(clock, stored.oldestArrivalMillis());
+        long intervals = Math.max(0, ageMillis) / interval.toMillis();
+        return Math.max(share(seen, sampled), abovePerKey(intervals + 2, ApplicationMessage::topic));
+    }
+
+    /** A message that begins an interval passes. A later one is held, until a newer one replaces it or it is sent. */
+    private static final class ThinnedTopic {
+
+        private long endMillis = Long.MIN_VALUE;
+        private boolean holds;
+        private long replaced;
+
+        void add(long arrivalMillis, long intervalMillis) {
+            if (holds && arrivalMillis >= endMillis + intervalMillis) {
+                holds = false;
+            }
+            if (holds) {
+                replaced++;
+            }
+            holds = arrivalMillis < endMillis;
+            if (!holds) {
+                endMillis = arrivalMillis + intervalMillis;
+            }
+        }
+    }
+
+    /** Hashes bound the memory, whatever the length of the keys. */
+    private static UUID hash(String key) {
+        return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
 
     private long share(long part, long whole) {
@@ -66,10 +121,8 @@ public final class DropEstimate {
 
     /** The messages beyond this many with the same key. */
     public long abovePerKey(long maxMessages, Function<ApplicationMessage, String> key) {
-        // Hashes bound the memory, whatever the length of the keys.
         Map<UUID, Long> counts = new HashMap<>();
-        long sampled = sample(message -> counts.merge(
-                UUID.nameUUIDFromBytes(key.apply(message).getBytes(StandardCharsets.UTF_8)), 1L, Long::sum));
+        long sampled = sample(message -> counts.merge(hash(key.apply(message)), 1L, Long::sum));
         long seen = counts.values().stream()
                 .mapToLong(count -> Math.max(0, count - maxMessages))
                 .sum();

@@ -52,8 +52,8 @@ class ChangeNoticesIT {
 
             assertThat(ServiceProcess.parse(answer).path("notices").toString())
                     .contains(
-                            "bridges.off is disabled, and its 3 messages are purged",
-                            "bridges.gone is removed with 3 messages on disk",
+                            "Bridge off: this change leaves its 3 queued messages and 0 dead letters in an orphaned",
+                            "Bridge gone: this change leaves its 3 queued messages",
                             "bridges.new takes over the 3 messages of old");
         }
     }

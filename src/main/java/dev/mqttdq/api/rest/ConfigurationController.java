@@ -245,7 +245,7 @@ class ConfigurationController {
                 .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND, "Version not found"));
     }
 
-    /** Describes the effect of a change on queued messages. */
+    /** Names the queued messages that pass to another bridge, which is no loss. */
     private Stream<String> messagesOf(List<BridgeSnapshot> before, ConfigurationWriter.Change change) {
         Stream<String> known = before.stream()
                 .filter(bridge -> bridge.counts().enqueue() > bridge.counts().dequeue())
@@ -263,19 +263,10 @@ class ConfigurationController {
     }
 
     private static Optional<String> messagesOf(String bridge, long count, ConfigurationWriter.Change change) {
-        Kind kind = change.diff().bridges().get(bridge);
-        if (kind == Kind.DISABLED) {
-            return Optional.of("bridges." + bridge + " is disabled, and its " + count + " messages are purged");
-        }
-        if (kind != Kind.REMOVED) {
-            return Optional.empty();
-        }
         return change.renamed().entrySet().stream()
                 .filter(renamed -> renamed.getValue().equals(bridge))
                 .map(renamed -> "bridges." + renamed.getKey() + " takes over the " + count + " messages of " + bridge)
-                .findFirst()
-                .or(() -> Optional.of("bridges." + bridge + " is removed with " + count
-                        + " messages on disk; a bridge with renamed_from = " + bridge + " sends them"));
+                .findFirst();
     }
 
     /**

@@ -8,45 +8,47 @@ import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.settings.StorageSettings.WhenFull;
+import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.egress.send.RemoteTopics;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
-import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.store.DropEstimate;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.catalog.MessageClock;
+import dev.mqttdq.store.engine.OrphanQueue;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Says before a change how many stored messages its lower limits drop or its topics do not fit, and logs that when it
- * is applied. The listener's methods belong to the configuration's thread.
+ * Says before a change what it does to stored messages: which it drops, dead-letters, leaves behind or sends elsewhere.
+ * It logs the same when the change is applied. The listener's methods belong to the configuration's thread.
  */
 @Component
 final class LossForecast implements ConfigurationListener {
 
     private static final Logger log = LoggerFactory.getLogger(LossForecast.class);
     private static final String DROPS = "drops";
+    private static final String QUEUED = "queued messages";
+    private static final String DEAD_LETTERS = "dead letters";
 
+    private final ActiveConfiguration configurations;
     private final BridgeOperations bridges;
     private final MessageQueues queues;
     private final MessageClock clock;
@@ -54,6 +56,7 @@ final class LossForecast implements ConfigurationListener {
 
     LossForecast(
             ActiveConfiguration configurations, BridgeOperations bridges, MessageQueues queues, MessageClock clock) {
+        this.configurations = configurations;
         this.bridges = bridges;
         this.queues = queues;
         this.clock = clock;
@@ -63,15 +66,12 @@ final class LossForecast implements ConfigurationListener {
     @Override
     public List<Problem> reserve(Configuration active, Configuration candidate) {
         List<String> losses = new ArrayList<>();
-        for (BridgeSettings next : candidate.bridges().values()) {
-            Stream.concat(Stream.of(next.name()), Stream.ofNullable(next.renamedFrom()))
-                    .flatMap(name -> Stream.ofNullable(active.bridges().get(name)))
-                    .filter(present -> present.enable() && next.enable())
-                    .forEach(present -> {
-                        losses.addAll(ofBridge(present.name(), present.queue(), next.queue()));
-                        ofTopics(present, next).ifPresent(losses::add);
-                    });
+        for (BridgeSettings present : active.bridges().values()) {
+            if (present.enable()) {
+                losses.addAll(ofBridge(present, candidate));
+            }
         }
+        losses.addAll(ofRecoveries(active, candidate));
         for (MessageQueueSettings next : candidate.queues().declared().values()) {
             Stream.concat(Stream.of(next.name()), Stream.ofNullable(next.renamedFrom()))
                     .flatMap(name -> queues.find(name).stream())
@@ -93,52 +93,260 @@ final class LossForecast implements ConfigurationListener {
         reserved.forEach(log::warn);
     }
 
-    private List<String> ofBridge(String name, StorageSettings present, StorageSettings next) {
-        LowerLimits backlog = new LowerLimits();
-        backlog.addIf(
-                dropsAbove(next.whenFull(), next.maxTotalBytes())
-                        < dropsAbove(present.whenFull(), present.maxTotalBytes()),
-                "queue.max_total_bytes",
-                stored -> stored.aboveFileBytes(next.maxTotalBytes()));
-        backlog.addIf(
-                ageLimit(next.maxAge()) < ageLimit(present.maxAge()),
-                "queue.max_age",
-                stored -> stored.olderThan(next.maxAge(), clock));
-        backlog.addIf(
-                next.keep() == Keep.LATEST && present.keep() != Keep.LATEST,
-                "queue.keep",
-                stored -> stored.abovePerKey(1, ApplicationMessage::topic));
-        LowerLimits letters = new LowerLimits();
-        letters.addIf(
-                next.deadLetterBytes() < present.deadLetterBytes(),
-                "queue.dead_letter_bytes",
-                stored -> stored.aboveRecordBytes(next.deadLetterBytes()));
-        LowerLimits copies = new LowerLimits();
-        copies.addIf(
-                next.keepDelivered().compareTo(present.keepDelivered()) < 0,
-                "queue.keep_delivered",
-                stored -> stored.olderThan(next.keepDelivered(), clock));
-        String subject = "Bridge " + name;
+    private List<String> ofBridge(BridgeSettings present, Configuration candidate) {
+        String name = present.name();
+        BridgeSettings next = successor(name, candidate);
+        if (next == null) {
+            return leftBehind(present, "it is removed", "a bridge with renamed_from = " + name + " recovers them");
+        }
+        if (!next.enable()) {
+            return ofDisabled(present);
+        }
+        boolean moves =
+                !isOnKafka() && !next.queue().baseDir().equals(present.queue().baseDir());
+        if (moves && next.name().equals(name)) {
+            return leftBehind(present, "queue.base_dir", "the former directory recovers them");
+        }
         return Stream.of(
-                        backlog.describe(
-                                subject,
-                                DROPS,
-                                "queued messages",
-                                () -> bridges.contents(name).waiting()),
-                        letters.describe(
-                                subject,
-                                DROPS,
-                                "dead letters",
-                                () -> bridges.contents(name).deadLetters().messages()),
-                        copies.describe(
-                                subject,
-                                DROPS,
-                                "copies for a replay",
-                                () -> bridges.replays(name)
-                                        .map(replays -> replays.delivered().stored())
-                                        .orElse(new StoredMessages(List.of()))))
+                        ofBacklogLimits(present, next),
+                        ofNearlyFull(present, next),
+                        ofInterval(present, next),
+                        ofExclusions(present, next, candidate),
+                        ofTopics(present, next),
+                        ofDestination(present, next),
+                        ofDeadLetters(present, next),
+                        ofCopies(present, next))
                 .flatMap(Optional::stream)
                 .toList();
+    }
+
+    /** Null if no bridge keeps its queue. A disabled bridge adopts nothing. */
+    private static @Nullable BridgeSettings successor(String name, Configuration candidate) {
+        if (candidate.bridges().containsKey(name)) {
+            return candidate.bridges().get(name);
+        }
+        return candidate.bridges().values().stream()
+                .filter(other -> other.enable() && name.equals(other.renamedFrom()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private boolean isOnKafka() {
+        return configurations.current().engine().isShared();
+    }
+
+    private Consequence onBacklog(BridgeSettings bridge, String verb) {
+        String name = bridge.name();
+        return new Consequence(
+                "Bridge " + name, verb, QUEUED, () -> bridges.contents(name).waiting());
+    }
+
+    private List<String> ofDisabled(BridgeSettings present) {
+        List<String> aside = leftBehind(
+                present,
+                "enable",
+                "the bridge starts empty, and renamed_from with the orphan's dated name recovers them");
+        if (!aside.isEmpty()) {
+            return aside;
+        }
+        return onCopies(present)
+                .addIf(!present.queue().keepDelivered().isZero(), "enable", DropEstimate::messages)
+                .describe()
+                .stream()
+                .toList();
+    }
+
+    private List<String> leftBehind(BridgeSettings bridge, String cause, String remedy) {
+        String stored;
+        try {
+            QueueContents contents = bridges.contents(bridge.name());
+            long queued = contents.waiting().estimates().stream()
+                    .mapToLong(DropEstimate::messages)
+                    .sum();
+            long deadLetters = contents.deadLetters().count();
+            if (queued + deadLetters == 0) {
+                return List.of();
+            }
+            stored = "its %s %s and %s %s".formatted(queued, QUEUED, deadLetters, DEAD_LETTERS);
+        } catch (StorageException | UnknownBridgeException e) {
+            stored = "any %s and %s".formatted(QUEUED, DEAD_LETTERS);
+        }
+        return List.of("Bridge %s: this change leaves %s in an orphaned queue (%s); %s"
+                .formatted(bridge.name(), stored, cause, remedy));
+    }
+
+    /** An orphan is not open, so only the settings that could cut it are named. */
+    private List<String> ofRecoveries(Configuration active, Configuration candidate) {
+        List<String> losses = new ArrayList<>();
+        for (BridgeSettings next : candidate.bridges().values()) {
+            BridgeSettings present = active.bridges().get(next.name());
+            List<String> limits = writtenLimits(next);
+            if (next.enable() && !limits.isEmpty() && !next.equals(present)) {
+                bridges.orphans().stream()
+                        .map(OrphanQueue::bridge)
+                        .filter(orphan -> recovers(present, next, orphan))
+                        .distinct()
+                        .map(orphan ->
+                                "Bridge %s: this change recovers the orphaned queue %s, and drops any of its messages beyond %s"
+                                        .formatted(next.name(), orphan, String.join(", ", limits)))
+                        .forEach(losses::add);
+            }
+        }
+        return losses;
+    }
+
+    private static boolean recovers(@Nullable BridgeSettings present, BridgeSettings next, String orphan) {
+        if (orphan.equals(next.name())) {
+            return present == null
+                    || !present.queue().baseDir().equals(next.queue().baseDir());
+        }
+        boolean isAdopted = present != null && present.enable() && orphan.equals(present.renamedFrom());
+        return orphan.equals(next.renamedFrom()) && !isAdopted;
+    }
+
+    private static List<String> writtenLimits(BridgeSettings bridge) {
+        StorageSettings queue = bridge.queue();
+        Map<String, Boolean> limits = new TreeMap<>(Map.of(
+                "queue.max_total_bytes", !queue.hasAutomaticLimit() && queue.whenFull() != WhenFull.WAIT,
+                "queue.dead_letter_bytes", !queue.hasAutomaticDeadLetterLimit(),
+                "queue.max_age", !queue.maxAge().isZero(),
+                "queue.keep", queue.keep() == Keep.LATEST,
+                "topic_interval_ms", !bridge.topicInterval().isZero()));
+        return limits.keySet().stream().filter(limits::get).toList();
+    }
+
+    private Optional<String> ofBacklogLimits(BridgeSettings bridge, BridgeSettings successor) {
+        StorageSettings present = bridge.queue();
+        StorageSettings next = successor.queue();
+        return onBacklog(bridge, DROPS)
+                .addIf(
+                        lowersSizeLimit(bridge, successor),
+                        "queue.max_total_bytes",
+                        stored -> stored.aboveFileBytes(next.maxTotalBytes()))
+                .addIf(
+                        ageLimit(next.maxAge()) < ageLimit(present.maxAge()),
+                        "queue.max_age",
+                        stored -> stored.olderThan(next.maxAge(), clock))
+                .addIf(
+                        next.keep() == Keep.LATEST && present.keep() != Keep.LATEST,
+                        "queue.keep",
+                        stored -> stored.abovePerKey(1, ApplicationMessage::topic))
+                .describe();
+    }
+
+    /** With another number of partitions, the present ones become an earlier generation, which has no size limit. */
+    private boolean lowersSizeLimit(BridgeSettings present, BridgeSettings next) {
+        return next.bufferPoolSize() == present.bufferPoolSize()
+                && sizeLimit(next.queue()) < sizeLimit(present.queue());
+    }
+
+    /** An automatic limit on disk keeps the size that a partition has reached. */
+    private long sizeLimit(StorageSettings queue) {
+        boolean grows = queue.hasAutomaticLimit() && !isOnKafka();
+        return grows ? Long.MAX_VALUE : dropsAbove(queue.whenFull(), queue.maxTotalBytes());
+    }
+
+    private Optional<String> ofNearlyFull(BridgeSettings present, BridgeSettings next) {
+        return onBacklog(present, "leaves almost no room beside")
+                .addIf(
+                        lowersSizeLimit(present, next),
+                        "queue.max_total_bytes",
+                        stored -> stored.nearlyFills(next.queue().maxTotalBytes()) ? stored.messages() : 0)
+                .describe()
+                .filter(finding -> !finding.contains(Consequence.UNCOUNTED))
+                .map(finding -> finding + "; new messages soon drop the oldest");
+    }
+
+    private Optional<String> ofInterval(BridgeSettings present, BridgeSettings next) {
+        return onBacklog(present, DROPS)
+                .addIf(
+                        next.sendingInterval().compareTo(present.sendingInterval()) > 0,
+                        "topic_interval_ms",
+                        // A backlog is read at once, so the first and the latest of each topic remain.
+                        stored -> stored.abovePerKey(2, ApplicationMessage::topic))
+                .addIf(
+                        next.arrivalInterval().compareTo(present.topicInterval()) > 0,
+                        "topic_interval_ms",
+                        stored -> stored.thinned(next.arrivalInterval(), clock))
+                .describe();
+    }
+
+    /** Removing another bridge can also withdraw topics that this one has excluded before. */
+    private Optional<String> ofExclusions(BridgeSettings present, BridgeSettings next, Configuration candidate) {
+        Configuration active = configurations.current();
+        Predicate<ApplicationMessage> withdrawn =
+                message -> BridgeOperations.withdraws(message.topic(), next, candidate)
+                        && !BridgeOperations.withdraws(message.topic(), present, active);
+        boolean mayWithdraw =
+                !next.excluded().all().isEmpty() && !active.bridges().equals(candidate.bridges());
+        return onBacklog(present, "excludes")
+                .addIf(mayWithdraw, "exclude_topic", stored -> stored.matching(withdrawn))
+                .describe()
+                .map(finding -> finding + "; " + fateOfExcluded(next));
+    }
+
+    private static String fateOfExcluded(BridgeSettings settings) {
+        if (settings.queue().deadLetterBytes() == 0) {
+            return "they are dropped, because queue.dead_letter_bytes is 0";
+        }
+        return "they become dead letters";
+    }
+
+    private Optional<String> ofDestination(BridgeSettings present, BridgeSettings next) {
+        BrokerSettings before = present.remote();
+        BrokerSettings after = next.remote();
+        boolean otherServer = !before.server().equals(after.server());
+        // A user name can be a secret.
+        String destination = otherServer ? "the server " + after.displayName() : "another account";
+        return onBacklog(present, "redirects")
+                .addIf(otherServer, "server", DropEstimate::messages)
+                .addIf(!before.username().equals(after.username()), "username", DropEstimate::messages)
+                .describe()
+                .map(finding -> finding + "; they are sent to " + destination);
+    }
+
+    private Optional<String> ofDeadLetters(BridgeSettings bridge, BridgeSettings successor) {
+        String name = bridge.name();
+        StorageSettings present = bridge.queue();
+        StorageSettings next = successor.queue();
+        boolean automatic = next.hasAutomaticDeadLetterLimit();
+        long before = present.hasAutomaticDeadLetterLimit() ? Long.MAX_VALUE : present.deadLetterBytes();
+        boolean lowered =
+                next.writtenDeadLetterBytes() != present.writtenDeadLetterBytes() && next.deadLetterBytes() < before;
+        return new Consequence(
+                        "Bridge " + name,
+                        DROPS,
+                        DEAD_LETTERS,
+                        () -> bridges.contents(name).deadLetters().messages())
+                .addIf(
+                        lowered,
+                        "queue.dead_letter_bytes" + conditionOf(automatic),
+                        stored -> stored.aboveRecordBytes(next.deadLetterBytes()))
+                .describe();
+    }
+
+    private String conditionOf(boolean automaticDeadLetterLimit) {
+        return automaticDeadLetterLimit && !isOnKafka() ? ", once less than a third of the volume is free" : "";
+    }
+
+    private Optional<String> ofCopies(BridgeSettings present, BridgeSettings next) {
+        Duration period = next.queue().keepDelivered();
+        return onCopies(present)
+                .addIf(
+                        period.compareTo(present.queue().keepDelivered()) < 0,
+                        "queue.keep_delivered",
+                        stored -> stored.olderThan(period, clock))
+                .describe();
+    }
+
+    private Consequence onCopies(BridgeSettings bridge) {
+        return new Consequence(
+                "Bridge " + bridge.name(),
+                DROPS,
+                "copies for a replay",
+                () -> bridges.replays(bridge.name())
+                        .map(replays -> replays.delivered().stored())
+                        .orElse(new StoredMessages(List.of())));
     }
 
     /** The queued messages that have a valid topic at the remote now, and none after the change. */
@@ -158,13 +366,9 @@ final class LossForecast implements ConfigurationListener {
         }
         Predicate<ApplicationMessage> losesTopic =
                 message -> RemoteTopics.fits(present, message.topic()) && !RemoteTopics.fits(next, message.topic());
-        LowerLimits backlog = new LowerLimits();
-        backlog.addIf(canFail && !edited.isEmpty(), String.join(", ", edited), stored -> stored.matching(losesTopic));
-        return backlog.describe(
-                        "Bridge " + present.name(),
-                        "leaves no valid topic for",
-                        "queued messages",
-                        () -> bridges.contents(present.name()).waiting())
+        return onBacklog(present, "leaves no valid topic for")
+                .addIf(canFail && !edited.isEmpty(), String.join(", ", edited), stored -> stored.matching(losesTopic))
+                .describe()
                 .map(finding -> finding + "; " + fateOfInvalidTopics(next));
     }
 
@@ -180,7 +384,11 @@ final class LossForecast implements ConfigurationListener {
 
     /** Any thread may call. */
     List<String> ofQueue(MessageQueueSettings present, MessageQueueSettings next) {
-        LowerLimits backlog = new LowerLimits();
+        String name = present.name();
+        String subject = "Queue " + name;
+        String verb = next.deadLetterLimits() ? "dead-letters" : DROPS;
+        Consequence backlog = new Consequence(
+                subject, verb, QUEUED, () -> queues.contents(name).waiting());
         backlog.addIf(
                 dropsAbove(next.whenFull(), next.maxMessages()) < dropsAbove(present.whenFull(), present.maxMessages()),
                 "limits.max_message_count",
@@ -200,25 +408,20 @@ final class LossForecast implements ConfigurationListener {
                 "limits.max_group_message_count",
                 stored -> stored.abovePerKey(
                         next.maxGroupMessages(), message -> Objects.requireNonNull(next.groupOf(message.topic()))));
-        LowerLimits letters = new LowerLimits();
-        letters.addIf(
-                next.deadLetterBytes() < present.deadLetterBytes(),
-                "dead_letter_bytes",
-                stored -> stored.aboveRecordBytes(next.deadLetterBytes()));
-        String name = present.name();
-        String subject = "Queue " + name;
-        String verb = next.deadLetterLimits() ? "dead-letters" : DROPS;
-        return Stream.of(
-                        backlog.describe(
-                                subject,
-                                verb,
-                                "queued messages",
-                                () -> queues.contents(name).waiting()),
-                        letters.describe(
-                                subject,
-                                DROPS,
-                                "dead letters",
-                                () -> queues.contents(name).deadLetters().messages()))
+        boolean automatic = next.hasAutomaticDeadLetterLimit();
+        long before = present.hasAutomaticDeadLetterLimit() ? Long.MAX_VALUE : present.deadLetterBytes();
+        boolean lowered =
+                next.writtenDeadLetterBytes() != present.writtenDeadLetterBytes() && next.deadLetterBytes() < before;
+        Consequence letters = new Consequence(
+                        subject,
+                        DROPS,
+                        DEAD_LETTERS,
+                        () -> queues.contents(name).deadLetters().messages())
+                .addIf(
+                        lowered,
+                        "dead_letter_bytes" + conditionOf(automatic),
+                        stored -> stored.aboveRecordBytes(next.deadLetterBytes()));
+        return Stream.of(backlog.describe(), letters.describe())
                 .flatMap(Optional::stream)
                 .toList();
     }
@@ -229,53 +432,5 @@ final class LossForecast implements ConfigurationListener {
 
     private static long ageLimit(Duration maxAge) {
         return maxAge.isZero() ? Long.MAX_VALUE : maxAge.toMillis();
-    }
-
-    /** The limits of one store that a change lowers. Each drops the oldest messages, so the strictest decides. */
-    private static final class LowerLimits {
-
-        private final Map<String, ToLongFunction<DropEstimate>> bySetting = new LinkedHashMap<>();
-
-        void addIf(boolean lowered, String setting, ToLongFunction<DropEstimate> dropped) {
-            if (lowered) {
-                bySetting.put(setting, dropped);
-            }
-        }
-
-        Optional<String> describe(String subject, String verb, String contents, Supplier<StoredMessages> store) {
-            if (bySetting.isEmpty()) {
-                return Optional.empty();
-            }
-            Set<String> causes = new TreeSet<>();
-            long dropped = 0;
-            long total = 0;
-            try {
-                for (DropEstimate partition : store.get().estimates()) {
-                    total += partition.messages();
-                    dropped += strictest(partition, causes);
-                }
-            } catch (StorageException | QueueRefusedException | UnknownBridgeException e) {
-                return Optional.of("%s: this change %s any %s beyond %s; they cannot be counted here (%s)"
-                        .formatted(subject, verb, contents, String.join(", ", bySetting.keySet()), e.getMessage()));
-            }
-            if (dropped == 0) {
-                return Optional.empty();
-            }
-            return Optional.of("%s: this change %s about %s of its %s %s (%s)"
-                    .formatted(subject, verb, dropped, total, contents, String.join(", ", causes)));
-        }
-
-        /** Adds the settings that drop anything to the causes. */
-        private long strictest(DropEstimate partition, Set<String> causes) {
-            long largest = 0;
-            for (Map.Entry<String, ToLongFunction<DropEstimate>> limit : bySetting.entrySet()) {
-                long dropped = limit.getValue().applyAsLong(partition);
-                if (dropped > 0) {
-                    causes.add(limit.getKey());
-                }
-                largest = Math.max(largest, dropped);
-            }
-            return largest;
-        }
     }
 }
