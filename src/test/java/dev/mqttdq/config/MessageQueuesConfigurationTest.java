@@ -113,6 +113,7 @@ class MessageQueuesConfigurationTest {
                                 Map.entry("maxMessageBytes", 1 << 20),
                                 Map.entry("consumerMaxInflight", 3),
                                 Map.entry("redispatchInterval", Duration.ofMillis(250)),
+                                Map.entry("deadLetterLimits", false),
                                 Map.entry("maxDeliveries", 4))));
     }
 
@@ -435,7 +436,7 @@ class MessageQueuesConfigurationTest {
                 Duration.ZERO,
                 -1,
                 null,
-                false,
+                !lastValue,
                 -1,
                 null,
                 null,

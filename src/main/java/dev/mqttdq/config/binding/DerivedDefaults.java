@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +97,7 @@ final class DerivedDefaults {
             MessageQueueSettings.class,
             Map.ofEntries(
                     always("lastValue", queue -> Boolean.toString(queue.written.containsKey("key_expression"))),
+                    always("deadLetterLimits", DerivedDefaults::keepsOutlivedMessages),
                     forDevices("groupLevels", DerivedDefaults::groupLevels),
                     forDevices("ackTimeout", queue -> "60s"),
                     forDevices("maxDeliveries", queue -> "10")));
@@ -178,6 +180,24 @@ final class DerivedDefaults {
     private static String sessionExpiry(Section broker) {
         return Long.toString(BrokerSettings.defaultSessionExpiry(broker.deployment == Deployment.CLUSTER)
                 .toSeconds());
+    }
+
+    /** Nobody has asked for their deletion, unless a retention or a limit is written. An old value is only outdated. */
+    private static String keepsOutlivedMessages(Section queue) {
+        // An auto-create template shares its section with the other options.
+        String prefix = queue.key.replace("dead_letter_limits", "");
+        boolean isLastValue = Stream.of("is_lastvalue", "lastValue")
+                .anyMatch(key -> Boolean.TRUE.equals(queue.values.get(prefix + key)));
+        boolean hasRetention = !queue.written
+                .getOrDefault(prefix + "data_retention_period", "")
+                .equals("");
+        boolean hasLimit = queue.values.entrySet().stream()
+                .filter(value -> value.getKey().startsWith(prefix + "limits."))
+                .anyMatch(limit -> !limit.getValue().equals(Long.MAX_VALUE));
+        boolean isBounded = hasRetention || hasLimit;
+        boolean holdsOutcomes = MessageQueueSettings.NO_SOURCE.equals(queue.written.get("source"))
+                && "#".equals(queue.written.get("topic_filter"));
+        return Boolean.toString(!isLastValue && !isBounded && !holdsOutcomes);
     }
 
     private static @Nullable String groupLevels(Section queue) {
@@ -284,7 +304,7 @@ final class DerivedDefaults {
         return path.endsWith("declare") ? withOutcomeQueueDefaults(items, path) : items;
     }
 
-    /** An outcome queue without a filter holds records of any topic, and subscribes nowhere. */
+    /** An outcome queue without a filter holds records of any topic, and subscribes nowhere. Old ones are dropped. */
     private Map<String, Object> withOutcomeQueueDefaults(Map<String, Object> declared, String path) {
         Map<String, Object> queues = new LinkedHashMap<>(declared);
         for (Object queue : declared.values()) {
@@ -297,6 +317,9 @@ final class DerivedDefaults {
                 if (source != null && !source.equals(MessageQueueSettings.NO_SOURCE)) {
                     findings.warn(SettingsTree.item(path, name) + ".source has no effect without topic_filter");
                 }
+            }
+            if (queues.containsKey(name)) {
+                target.putIfAbsent("dead_letter_limits", false);
                 queues.put(name, target);
             }
         }

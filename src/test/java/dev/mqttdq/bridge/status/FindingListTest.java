@@ -39,7 +39,7 @@ class FindingListTest {
                         tuple(
                                 "Messages are being lost",
                                 "overflow (the queue has reached queue.max_total_bytes, so its oldest messages are dropped)",
-                                "Raise queue.max_total_bytes, or restore or speed up delivery to the remote"),
+                                "Raise queue.max_total_bytes (if it is auto, free disk space), or restore or speed up delivery to the remote"),
                         tuple(
                                 "All connections are down",
                                 "refused",

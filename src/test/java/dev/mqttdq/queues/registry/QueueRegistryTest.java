@@ -183,8 +183,8 @@ class QueueRegistryTest {
                 .all()
                 .get(0)
                 .id();
-        MessageQueuesSettings regular =
-                configured(DEFAULTS, queue("a", "t", "is_lastvalue", false, "max_deliveries", 3));
+        MessageQueuesSettings regular = configured(
+                DEFAULTS, queue("a", "t", "is_lastvalue", false, "max_deliveries", 3, "dead_letter_limits", false));
 
         QueueRegistry switched = open(new MessageQueuesSettings(
                 DEFAULTS, regular.listener(), null, null, true, regular.declared(), Set.of("a")));
