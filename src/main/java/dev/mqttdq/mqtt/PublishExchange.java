@@ -13,6 +13,12 @@ public final class PublishExchange {
     /** Whether PUBREL was sent, after which the PUBLISH must never be repeated. */
     public boolean released;
 
+    /**
+     * Whether the message keeps its order with the sender's earlier messages of all topics, and not only of its own.
+     * Set it alike for all messages of a sender, before publishing.
+     */
+    public boolean ordersAllTopics;
+
     public final Runnable onTransferred;
     /** Runs ahead of a successful result if the broker reports "No matching subscribers". */
     public final Runnable onNoSubscribers;
@@ -46,7 +52,9 @@ public final class PublishExchange {
 
     /** The same exchange for a caller on another thread. It cannot be resumed. */
     public PublishExchange reportingOn(Executor thread) {
-        return new PublishExchange(
+        PublishExchange copy = new PublishExchange(
                 () -> thread.execute(onTransferred), () -> thread.execute(onNoSubscribers), confirmsQos0);
+        copy.ordersAllTopics = ordersAllTopics;
+        return copy;
     }
 }

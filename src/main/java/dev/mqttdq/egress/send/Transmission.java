@@ -45,6 +45,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         this.sender = sender;
         this.publish = publish;
         this.number = number;
+        exchange.ordersAllTopics = sender.settings.bufferPoolSize() == 1;
         sender.window.add(publish);
         if (publish.retain()) {
             sender.link.countRetained(1);

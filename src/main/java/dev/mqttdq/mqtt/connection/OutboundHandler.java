@@ -61,6 +61,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     final Qos0Confirmer confirmer = new Qos0Confirmer();
+    private Runnable afterPubrel = () -> {};
 
     // The packets that are being written.
     private TopicAliases aliases = new TopicAliases(0, 0);
@@ -385,13 +386,19 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         if (code >= ReasonCodes.FIRST_ERROR && !(request.resumed && code == ReasonCodes.PACKET_ID_IN_USE)) {
             complete(message);
         } else {
-            request.exchange.released = true;
+            // First, because a confirmed message lets the window send more, which must not precede the PUBREL.
             confirm(request.end);
+            request.exchange.released = true;
             reportIfNoSubscribers(request.exchange, code);
             request.exchange.onTransferred.run();
             reply(MqttMessageType.PUBREL, Packets.packetId(message));
             request.end = written;
+            afterPubrel.run();
         }
+    }
+
+    void afterEachPubrel(Runnable task) {
+        afterPubrel = task;
     }
 
     private void complete(MqttMessage response) {

@@ -10,6 +10,8 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -26,6 +28,18 @@ public final class PublishWindow {
     public static final class Sender {
         private final Deque<WaitingPublish> waiting = new ArrayDeque<>();
         private int inflight;
+
+        /** The latest QoS 2 exchange in flight, by {@link WaitingPublish#orderKey}. */
+        private final Map<String, PublishExchange> lastQos2 = new HashMap<>();
+
+        /** A broker may pass a QoS 2 message on only at its PUBREL. Until then, a lower QoS would overtake it. */
+        private boolean wouldOvertake(WaitingPublish next) {
+            if (lastQos2.isEmpty() || next.publish.qos() == Qos.EXACTLY_ONCE) {
+                return false;
+            }
+            PublishExchange earlier = lastQos2.get(next.orderKey());
+            return earlier != null && !earlier.released;
+        }
 
         public int inflight() {
             return inflight;
@@ -78,6 +92,7 @@ public final class PublishWindow {
         maxUnacknowledgedBytes = provider == null ? Long.MAX_VALUE : provider.maxInflightBytes();
         bytesPerSecond = provider == null ? 0 : provider.maxBytesPerSecond();
         bytesDueAt = thread.ticker().nanoTime();
+        outbound.afterEachPubrel(this::pump);
     }
 
     void holdWhile(BooleanSupplier condition) {
@@ -144,9 +159,16 @@ public final class PublishWindow {
             }
             requests.remove().run();
         }
-        while (!rateLimited && !roundRobin.isEmpty()) {
+        int skipped = 0;
+        while (!rateLimited && skipped < roundRobin.size()) {
             Sender sender = roundRobin.element();
             WaitingPublish next = sender.waiting.element();
+            if (sender.wouldOvertake(next)) {
+                roundRobin.add(roundRobin.remove());
+                skipped++;
+                continue;
+            }
+            skipped = 0;
             if (inflight > 0 && (exclusive || next.alone)) {
                 outbound.confirmQos0();
                 return;
@@ -213,6 +235,11 @@ public final class PublishWindow {
         }
         if (qos == Qos.EXACTLY_ONCE) {
             qos2 += change;
+            if (change > 0) {
+                message.sender.lastQos2.put(message.orderKey(), message.exchange);
+            } else {
+                message.sender.lastQos2.remove(message.orderKey(), message.exchange);
+            }
         }
     }
 
@@ -222,5 +249,11 @@ public final class PublishWindow {
             PublishExchange exchange,
             long bytes,
             boolean alone,
-            Consumer<@Nullable RemoteException> result) {}
+            Consumer<@Nullable RemoteException> result) {
+
+        /** Messages with the same key keep their order at the broker, whatever their QoS. No topic is empty. */
+        String orderKey() {
+            return exchange.ordersAllTopics ? "" : publish.topic();
+        }
+    }
 }
