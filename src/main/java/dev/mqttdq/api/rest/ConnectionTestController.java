@@ -127,12 +127,12 @@ class ConnectionTestController {
     }
 
     /**
-     * The active remote with the same exact client ID. Its server may differ, because one broker can have several
+     * The active broker with the same exact client ID. Its server may differ, because one broker can have several
      * addresses.
      */
     private @Nullable BrokerSettings runningWithClientIdOf(BrokerSettings candidate) {
         String clientId = candidate.link().clientid();
-        return configurations.current().configuration().remotes().values().stream()
+        return configurations.current().configuration().brokers().stream()
                 .filter(remote ->
                         clientId != null && clientId.equals(remote.link().clientid()))
                 .max(Comparator.comparing(remote -> hasSameLogin(remote, candidate)))

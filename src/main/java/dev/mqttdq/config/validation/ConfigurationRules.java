@@ -24,6 +24,7 @@ import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicPrefix;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -177,7 +178,8 @@ public final class ConfigurationRules {
     }
 
     private void checkSubscriberWait(BridgeSettings bridge, String path) {
-        String obstacle = bridge.subscriberWait().isZero() ? null : obstacleToSubscriberWait(bridge);
+        boolean isRequested = bridge.subscriberWait().compareTo(Duration.ZERO) > 0;
+        String obstacle = isRequested ? obstacleToSubscriberWait(bridge) : null;
         if (obstacle != null) {
             findings.refuse(path + ".subscriber_wait_s", "must be 0 " + obstacle);
         }
@@ -442,10 +444,8 @@ public final class ConfigurationRules {
             return;
         }
         String key = broker.key() + ".clientid";
-        if (broker.isLocal() || configuration.cluster().enabled()) {
-            findings.refuse(
-                    key,
-                    "must not be set for the local broker or in a cluster, which need several client IDs; use clientid_prefix");
+        if (configuration.cluster().enabled()) {
+            findings.refuse(key, "must not be set in a cluster, which needs several client IDs; use clientid_prefix");
         }
         List<BridgeSettings> subscribers = configuration.subscribersWithClientIdOf(broker);
         for (int i = 0; i < subscribers.size(); i++) {
@@ -534,7 +534,7 @@ public final class ConfigurationRules {
         } else if (source.link().clientid() != null || source.profile() == Profile.AZURE_IOT_HUB) {
             findings.refuse(
                     "fleet.source",
-                    "needs a connection of its own, so it must not name a remote with clientid or the profile azure-iot-hub");
+                    "needs a connection of its own, so it must not name a broker with clientid or the profile azure-iot-hub");
         } else if (!source.isLocal()) {
             checkPassword(source, source.protoVer(), "proto_ver");
         }

@@ -57,7 +57,10 @@ public final class SourceRules {
                 configuration.queues().options().autoCreate().settings("", new TopicFilter("#"));
         if (template != null) {
             String path = "queues.auto_create." + (template.lastValue() ? "lastvalue" : "regular");
-            problem(configuration, template, false).ifPresent(rule -> findings.refuse(path + ".source", rule));
+            // The template exists by default, so local.clientid refuses only the creation of a queue.
+            if (!BrokerSettings.LOCAL.equals(template.sourceName())) {
+                problem(configuration, template, false).ifPresent(rule -> findings.refuse(path + ".source", rule));
+            }
             conflicts(configuration, template).forEach((key, rule) -> findings.refuse(path + "." + key, rule));
         }
     }
@@ -160,6 +163,9 @@ public final class SourceRules {
         BrokerSettings broker = configuration.broker(queue.sourceName());
         if (broker == null) {
             return Optional.of("must be local, listener, or a name in remotes");
+        }
+        if (broker.isLocal() && broker.link().clientid() != null) {
+            return Optional.of("needs a connection of its own, which local.clientid does not allow");
         }
         return Optional.of(
                         "needs a connection of its own, so it must not name a remote with clientid or the profile azure-iot-hub;"

@@ -415,7 +415,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             arrivalsAtEarlierCheck = arrivalsAtLastCheck;
             arrivalsAtLastCheck = intake.arrivals();
         }
-        if (scope != null && !subscription.source().isLocal()) {
+        if (scope != null) {
             context.store()
                     .recordConnectionLimit(
                             subscription, context.runtime().network().allowsOneConnection(subscription.source()));

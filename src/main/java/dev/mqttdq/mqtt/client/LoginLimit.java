@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a remote allows only one connection for its credentials, and what that connection has to be. Such a broker
+ * Whether a broker allows only one connection for its credentials, and what that connection has to be. Such a broker
  * often has one session for them too, which a publisher's clean start would discard. So publishers use the connection
  * of the source session, if there is one. The limit weakens QoS 2, so only a {@link Check} imposes it. Thread-safe.
  */
@@ -77,7 +77,7 @@ final class LoginLimit {
         coexistedAtNanos = nextCheckNanos - COEXISTENCE_VALID.toNanos();
     }
 
-    /** The local broker has a session for each bridge and queue, and an exact client ID has one connection anyway. */
+    /** An exact client ID has one connection anyway. */
     static boolean mayApplyTo(BrokerSettings broker) {
         AccessSettings access = broker.access();
         boolean hasCredentials = !broker.username().isEmpty()
@@ -87,7 +87,7 @@ final class LoginLimit {
                 || access.authMethod() != null
                 || broker.ssl().certfile() != null
                 || broker.ssl().bundle() != null;
-        return hasCredentials && !broker.isLocal() && broker.link().clientid() == null;
+        return hasCredentials && broker.link().clientid() == null;
     }
 
     boolean isImposed() {
