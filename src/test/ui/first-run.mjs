@@ -12,12 +12,11 @@ try {
   await page.getByLabel('CA certificate').fill(authority);
   await page.getByLabel('Local address').fill(local);
   await page.getByLabel('Topics').fill('devices/#');
-  await page.getByLabel('Maximum rate').fill('200');
   await page.getByRole('button', {name: 'Create bridge and send a test message'}).click();
   await page.getByRole('heading', {name: 'The message has arrived'}).waitFor({timeout: 90_000});
   await page.getByRole('link', {name: 'Go to to-cloud'}).click();
   await page.getByText('Active settings').click();
-  assert.equal(await page.locator('dt:text-is("max_publish_rate") + dd').textContent(), '200');
+  assert.equal(await page.locator('dt:text-is("max_publish_rate") + dd').textContent(), 'auto');
   assert.deepEqual(troubles, []);
 } finally {
   await finish();

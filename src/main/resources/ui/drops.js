@@ -1,7 +1,7 @@
 // Divides a bridge's drop counter, which also counts dead letters and intended drops. Everything here is pure.
 
 /** The reasons that make a dead letter. DropReasonsPageTest compares both lists with the service's. */
-export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step'];
+export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step', 'excluded'];
 
 /** A setting, a publisher or an operator has asked for these. */
 const INTENDED_REASONS = ['expired', 'purged', 'orphaned', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed', 'exported'];

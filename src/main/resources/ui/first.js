@@ -10,7 +10,7 @@ import {Trouble} from './troubles.js';
 const START = {
   remote: 'cloud', server: '', username: '', password: '', tls: false,
   'ssl.cacertfile': '', 'ssl.certfile': '', 'ssl.keyfile': '',
-  bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}', max_publish_rate: '',
+  bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}',
   local_server: '', local_username: '', local_password: '',
   direct: false, device_username: '', device_password: '', device_address: '127.0.0.1', device_certfile: '', device_keyfile: '',
 };
@@ -62,8 +62,6 @@ const CERTIFICATES = [
 const BRIDGE = [
   ['filter_topic', 'Topics', 'Topic filter of the messages to forward, such as devices/#', {required: true}],
   ['remote_topic', 'Remote topic', '${topic} is the original topic; site-1/${topic} adds a prefix', {required: true}],
-  ['max_publish_rate', 'Maximum rate', "Messages per second, such as 200. Protects the remote's subscribers from a backlog; keep it above your input rate. Leave empty for no limit",
-    {inputmode: 'decimal', pattern: '[0-9]+(\\.[0-9]+)?'}],
   ['bridge', 'Name', 'A name for this bridge', NAME],
 ];
 
@@ -81,7 +79,7 @@ function withCertificates(ssl, values) {
 }
 
 /** The configuration with what was typed. */
-function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, max_publish_rate, ...source}) {
+function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}) {
   const before = tree.remotes[remote] ?? {};
   const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {...before.ssl, enable: tls};
   const next = withItem(tree, 'remotes', remote, {
@@ -97,7 +95,6 @@ function filled(tree, {remote, server, username, password, tls, bridge, filter_t
   return withItem(next, 'bridges', bridge, {
     remote, filter_topic: filter_topic || 'mqtt-dq/test',
     ...remote_topic !== START.remote_topic && {remote_topic},
-    ...max_publish_rate && {max_publish_rate: Number(max_publish_rate)},
     ...source.direct && {source: 'listener'},
   });
 }

@@ -11,6 +11,7 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.retry.StoredSubscribers;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressAdapter;
@@ -71,6 +72,7 @@ final class Bridge implements RunningUnit {
 
     private final InboundFlow inbound;
     private final OutboundFlow outbound;
+    private final StoredSubscribers subscribers;
 
     /** Null unless the bridge receives batches. */
     private final @Nullable Unbatcher unbatcher;
@@ -131,6 +133,8 @@ final class Bridge implements RunningUnit {
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
         Consumer<StoredMessage> published = replays == null ? stored -> {} : replays::published;
+        subscribers = new StoredSubscribers(
+                settings, context.engine().catalog(), context.blockingTasks(), context.nanoTime());
         outbound = new OutboundFlow(
                 settings,
                 partitions,
@@ -143,7 +147,9 @@ final class Bridge implements RunningUnit {
                         context.links(),
                         context.sources().gateTo(now.remote()),
                         context.systemClock(),
-                        published));
+                        published,
+                        subscribers.at(now.remote()),
+                        this::excludes));
         inbound = new InboundFlow(
                 name,
                 subscription,
@@ -185,6 +191,11 @@ final class Bridge implements RunningUnit {
                 whenDone);
     }
 
+    /** Whether the stored messages of a topic must no longer be sent. */
+    boolean excludes(String topic) {
+        return TopicEdit.isWithdrawn(topic, currentSettings, context.sources().configuration());
+    }
+
     private @Nullable String streamOf(int partition) {
         return streams.isEmpty() ? null : streams.get(partition);
     }
@@ -208,6 +219,9 @@ final class Bridge implements RunningUnit {
         }
         connectors().start();
         inbound.start();
+        ingressLoop.repeat(
+                StoredSubscribers.CHECK,
+                () -> subscribers.saveIfDue(connectors().isConnected()));
         if (replays != null) {
             replays.watchSpace();
         }
@@ -339,6 +353,7 @@ final class Bridge implements RunningUnit {
             if (unbatcher != null) {
                 unbatcher.stop();
             }
+            subscribers.save();
         } finally {
             partitions.close();
             ingressLoop.close();
@@ -425,8 +440,7 @@ final class Bridge implements RunningUnit {
         if (error != null) {
             counters.taskFailed(error);
         }
-        boolean connected = pool.stream().anyMatch(ConnectorSnapshot::connected);
-        counters.sample(now, connected && !paused, connectors.flow(), AgeClock.isBehind(context.messageClock()));
+        counters.sample(now, connectors.flow(), AgeClock.isBehind(context.messageClock()));
         return counters.snapshot(
                         now,
                         paused,

@@ -21,6 +21,7 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
@@ -44,6 +45,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +73,7 @@ final class BridgeCounters {
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder exhaustedByCloses = new LongAdder();
     private final LongAdder noSubscribers = new LongAdder();
+    private final LongAdder received = new LongAdder();
     private final DeliveryTap tap = new DeliveryTap();
     private final AtomicReference<BatchStats> batches = new AtomicReference<>(BatchStats.NONE);
     private final LongSupplier nanoTime;
@@ -136,17 +139,15 @@ final class BridgeCounters {
 
     /**
      * Updates the warnings that follow from the bridge's state rather than from an event. Call it periodically.
-     *
-     * @param sending whether the bridge is connected to the remote, and not paused
      */
-    void sample(BridgeSettings settings, boolean sending, FlowStats flow, boolean clockIsBehind) {
+    void sample(BridgeSettings settings, FlowStats flow, boolean clockIsBehind) {
         arrivalFields.sampleClock(clockIsBehind && (settings.arrivalField() != null || settings.arrivalProperty()));
-        publishRate.sampleOutage(settings, sending ? 0 : queued());
         long packets = settings.batch().isEnabled()
                 ? Objects.requireNonNull(batches.get()).sent()
                 : queue.publish();
-        // A full queue no longer grows, but its overflow does.
-        long excess = queued() + queue.drop(DropReason.OVERFLOW);
+        // A queue at its size or age limit no longer grows, but its drops do.
+        long tooLate = queue.drop(DropReason.TOO_OLD) + queue.drop(DropReason.EXPIRED);
+        long excess = queued() + queue.drop(DropReason.OVERFLOW) + tooLate;
         publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);
     }
 
@@ -173,6 +174,7 @@ final class BridgeCounters {
 
     /** A message was stored. */
     void enqueued(ApplicationMessage message, Duration latency) {
+        received.increment();
         enqueue.record(latency);
         completeIfFollowed(message, TestMessage::stored, latency);
     }
@@ -203,7 +205,9 @@ final class BridgeCounters {
             RemoteLinks links,
             SendGate gate,
             InstantSource systemClock,
-            Consumer<StoredMessage> delivered) {
+            Consumer<StoredMessage> delivered,
+            SubscribedTopics subscribedTopics,
+            Predicate<String> excluded) {
         return new SendingContext(
                 retries,
                 this::published,
@@ -218,7 +222,10 @@ final class BridgeCounters {
                 systemClock,
                 delivered,
                 (message, added) -> countArrivalField(message, added, settings.get()),
-                retainedOrder);
+                retainedOrder,
+                received::sum,
+                subscribedTopics,
+                excluded);
     }
 
     void batches(BatchStats more) {
@@ -280,8 +287,7 @@ final class BridgeCounters {
                         source.sessionsLost(),
                         source.brokerDrops(),
                         source.echoes()),
-                new LinkReport(
-                        (long) Math.ceil(flow.rttNanos() / 1e6), flow.window(), bytesSent.sum(), flow.bottleneck()),
+                LinkReport.of(flow, bytesSent.sum()),
                 settings.batch().isEnabled() || settings.unbatch() ? batches.get() : null,
                 null);
     }

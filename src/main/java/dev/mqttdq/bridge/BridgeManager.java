@@ -8,6 +8,7 @@ import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
+import dev.mqttdq.egress.retry.StoredSubscribers;
 import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.lifecycle.ClosedQueue;
 import dev.mqttdq.lifecycle.LifecycleManager;
@@ -361,6 +362,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 new StoredSelections(context.engine().catalog()).delete(bridge);
                 copies.forget(bridge);
                 new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
+                StoredSubscribers.delete(context.engine().catalog(), bridge);
                 PositionStore.delete(context.engine().catalog(), bridge);
             }
             log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);

@@ -134,6 +134,9 @@ final class BridgePartitions {
      */
     static CompletableFuture<BridgePartitions> open(
             BridgeSettings settings, LogId root, BridgeContext context, QueueCounters counters) {
+        if (settings.mayReceiveSparkplug()) {
+            context.engine().bridgeLogs().partitionByEdgeNode(root);
+        }
         BridgeLogs.Layout layout = context.engine().bridgeLogs().prepare(root, settings.bufferPoolSize());
         LogStore logs = context.engine().logs();
         Opener opener = context.partitions();

@@ -33,6 +33,11 @@ final class ReplayTarget implements Replays.Target {
     }
 
     @Override
+    public boolean excludes(String topic) {
+        return bridge.excludes(topic);
+    }
+
+    @Override
     public @Nullable String obstacle() {
         boolean troubled = bridge.connectors().snapshots().stream()
                 .anyMatch(connector -> !connector.connected() || connector.problem() != null);

@@ -11,6 +11,7 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ClientIdHash;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -70,6 +71,30 @@ record TopicEdit(String bridge, String server, SelectionHistory history, Configu
                 .filter(other -> other.filterTopic().all().stream().anyMatch(bridge.filterTopic()::deliversAnyOf))
                 .map(TopicEdit::fingerprint)
                 .toList();
+    }
+
+    /** Whether a bridge excludes a topic, and no other bridge sends it from that source to the same remote. */
+    static boolean isWithdrawn(String topic, BridgeSettings bridge, Configuration configuration) {
+        if (!bridge.excluded().matches(topic)) {
+            return false;
+        }
+        return configuration.bridges().values().stream()
+                .filter(other -> other.enable() && isSame(other.remote(), bridge.remote()))
+                .filter(other -> other.source().server().equals(bridge.source().server()))
+                .noneMatch(other -> mayTake(other, topic));
+    }
+
+    /** The topic of a message from a batch continues that of its batch, which is all that the filter selects. */
+    private static boolean mayTake(BridgeSettings bridge, String topic) {
+        if (bridge.excluded().matches(topic)) {
+            return false;
+        }
+        if (!bridge.unbatch()) {
+            return bridge.filterTopic().matches(topic);
+        }
+        return IntStream.range(0, topic.length())
+                .filter(end -> topic.charAt(end) == '/')
+                .anyMatch(end -> bridge.filterTopic().matches(topic.substring(0, end)));
     }
 
     private static Stream<BridgeSettings> subscribers(String server, Configuration configuration) {

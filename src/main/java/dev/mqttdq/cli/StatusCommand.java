@@ -11,7 +11,6 @@ import dev.mqttdq.response.BridgeSummary;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.StatusResponse;
-import dev.mqttdq.status.WarningKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -146,10 +145,6 @@ final class StatusCommand implements Callable<Integer> {
                             bridge.warnings().stream().map(BridgeSummary.Warning::message))
                     .forEach(note -> terminal.out().println("Note on " + bridge.name() + ": " + note));
         }
-        bridge.warnings().stream()
-                .filter(warning -> WarningKind.UNLIMITED_DRAIN.label().equals(warning.kind()))
-                .forEach(warning -> terminal.out()
-                        .println("Note on " + bridge.name() + ": " + warning.message() + ". " + warning.advice()));
         bridge.warnings().stream()
                 .filter(BridgeSummary.Warning::lost)
                 .forEach(warning -> terminal.out().println("Note on " + bridge.name() + ": " + warning.advice()));

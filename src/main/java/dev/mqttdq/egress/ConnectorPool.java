@@ -7,6 +7,8 @@ import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.FormerPartition;
 import dev.mqttdq.egress.feed.PartitionFeeds.Source;
 import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.BackOff;
@@ -44,11 +46,14 @@ public final class ConnectorPool {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectorPool.class);
 
+    private static final Duration PACE_SAMPLE = Duration.ofSeconds(1);
+
     private final BridgeSettings settings;
     private final ClientRuntime runtime;
     private final ConnectionLog connections;
     private final HangUpEvidence hangUps;
     private final AtomicReference<RateLimit> rate;
+    private final DrainPace pace;
     private final List<Connector> connectors;
     private final List<FormerPartition> former = new ArrayList<>();
     private final AtomicBoolean stopping = new AtomicBoolean();
@@ -71,7 +76,10 @@ public final class ConnectorPool {
         connections = new ConnectionLog(settings.name(), nanoTime);
         hangUps = new HangUpEvidence(
                 settings.name(), new BackOff(runtime.network().random()), nanoTime.getAsLong());
-        rate = new AtomicReference<>(new RateLimit(settings.maxPublishRate()));
+        rate = new AtomicReference<>(new RateLimit(settings.fixedPublishRate()));
+        List<PartitionQueue> partitions =
+                generations.stream().flatMap(List::stream).toList();
+        pace = new DrainPace(partitions, sending.received(), runtime.messageClock(), nanoTime.getAsLong());
         ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
@@ -80,7 +88,8 @@ public final class ConnectorPool {
                 new RepeatedWarning(nanoTime),
                 new RepeatedWarning(nanoTime),
                 hangUps,
-                rate);
+                rate,
+                pace);
         List<List<Source>> sources = distribute(generations);
         connectors = IntStream.range(0, sources.size())
                 .mapToObj(index -> new Connector(context, index, settings, sources.get(index)))
@@ -130,6 +139,12 @@ public final class ConnectorPool {
                 rotation.start();
             });
         }
+        runtime.loop()
+                .repeat(
+                        PACE_SAMPLE,
+                        () -> pace.sample(
+                                flow().bottleneck() != Bottleneck.NONE,
+                                runtime.loop().nanoTime()));
         onEach(Connector::start);
         former.forEach(partition -> runtime.loop().execute(partition::watch));
     }
@@ -148,7 +163,7 @@ public final class ConnectorPool {
 
     /** Applies settings that need no reconnect. */
     public void reconfigure(BridgeSettings settings) {
-        rate.set(new RateLimit(settings.maxPublishRate()));
+        rate.set(new RateLimit(settings.fixedPublishRate()));
         onEach(connector -> connector.reconfigure(settings));
     }
 

@@ -101,9 +101,6 @@ public final class InboundFlow {
                     target.enqueued(),
                     monitor);
         }
-        if (target.channels().size() > 1) {
-            adapter.expectSeveralPartitions();
-        }
         registration = flows.inbound(name + "-in", adapter, target.channels());
         heap.join();
     }

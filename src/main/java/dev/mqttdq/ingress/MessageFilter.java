@@ -31,8 +31,6 @@ final class MessageFilter {
 
     private static final long LOOP_VISIBLE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private static final String SPARKPLUG = "spBv1.0/";
-
     private final LocalSubscription subscription;
     private final SessionStore sessions;
     private final TopicMove move;
@@ -50,7 +48,6 @@ final class MessageFilter {
 
     private volatile BooleanSupplier storeQos0 = () -> true;
     private volatile long lastLoopNanos;
-    private volatile boolean warnsOfSparkplug;
 
     MessageFilter(
             LocalSubscription subscription,
@@ -123,10 +120,6 @@ final class MessageFilter {
             enqueued.drop(DropReason.OFFLINE);
             return false;
         }
-        if (warnsOfSparkplug && topic.startsWith(SPARKPLUG)) {
-            warnsOfSparkplug = false;
-            monitor.sparkplugReordered(topic);
-        }
         return true;
     }
 
@@ -182,11 +175,6 @@ final class MessageFilter {
     void tooLate(String topic) {
         enqueued.drop(
                 DropReason.OFFLINE, topic, "it arrived during the shutdown, behind messages that were not stored yet");
-    }
-
-    /** Enables a warning at the first Sparkplug topic, which needs order across topics. Call it before the start. */
-    void expectSeveralPartitions() {
-        warnsOfSparkplug = true;
     }
 
     /** Counts a message that a shared or closing connection discarded, and that the broker will not redeliver. */

@@ -86,13 +86,6 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     abstract void drain(Duration timeout) throws InterruptedException;
 
     /**
-     * Topics are spread over partitions, so they do not keep their order among each other. Call it before the start.
-     */
-    public void expectSeveralPartitions() {
-        filter.expectSeveralPartitions();
-    }
-
-    /**
      * Applies the settings that need no new session.
      *
      * @param enqueueTimeout how long a message may wait for storage before a warning is logged

@@ -8,13 +8,18 @@ public final class RateLimit {
     private static final long SECOND = 1_000_000_000L;
     private static final long BURST = SECOND / 10;
 
-    private final long interval;
+    private volatile long interval;
     private long next;
     private boolean begun;
 
     /** @param perSecond 0: no limit */
     public RateLimit(double perSecond) {
         interval = perSecond == 0 ? 0 : (long) (SECOND / perSecond);
+    }
+
+    /** @param perSecond above 0 */
+    public void setRate(double perSecond) {
+        interval = Math.max(1, (long) (SECOND / perSecond));
     }
 
     /** Takes a permit for one message and returns zero, or returns the time until there is one. */

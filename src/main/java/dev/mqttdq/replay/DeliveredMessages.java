@@ -239,15 +239,12 @@ public final class DeliveredMessages {
     }
 
     /**
-     * Reads the start of a span, and returns its messages of the range that have not expired since.
+     * Reads the start of a span, and returns its messages of the range that may be sent.
      *
-     * @param maxAge the bridge's {@code queue.max_age}; zero for none
+     * @param sendable whether the bridge's settings still allow a message to be sent
      */
-    CompletableFuture<Page> read(ReplayRange range, Span span, Duration maxAge) {
-        return read(
-                span,
-                entry ->
-                        range.contains(entry) && !hasExpired(entry.message.correctedBy(clock), maxAge, clock.millis()));
+    CompletableFuture<Page> read(ReplayRange range, Span span, Predicate<ApplicationMessage> sendable) {
+        return read(span, entry -> range.contains(entry) && sendable.test(entry.message.correctedBy(clock)));
     }
 
     /** Deletes the messages of the range at the start of a span, including those that are too old for a replay. */
@@ -293,20 +290,25 @@ public final class DeliveredMessages {
     }
 
     /** Cancelling the result ends the search. */
-    CompletableFuture<Size> measure(ReplayRange range, Span span, Duration maxAge) {
+    CompletableFuture<Size> measure(ReplayRange range, Span span, Predicate<ApplicationMessage> sendable) {
         CompletableFuture<Size> result = new CompletableFuture<>();
-        measure(range, span, maxAge, Size.NONE, result);
+        measure(range, span, sendable, Size.NONE, result);
         return result;
     }
 
-    private void measure(ReplayRange range, Span span, Duration maxAge, Size before, CompletableFuture<Size> result) {
-        read(range, span, maxAge).whenComplete((page, failure) -> {
+    private void measure(
+            ReplayRange range,
+            Span span,
+            Predicate<ApplicationMessage> sendable,
+            Size before,
+            CompletableFuture<Size> result) {
+        read(range, span, sendable).whenComplete((page, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else if (page.next == null) {
                 result.complete(before.plus(page.entries));
             } else if (!result.isDone()) {
-                measure(range, new Span(page.next, span.end), maxAge, before.plus(page.entries), result);
+                measure(range, new Span(page.next, span.end), sendable, before.plus(page.entries), result);
             }
         });
     }

@@ -102,7 +102,7 @@ final class Replay {
 
     private void count(DeliveredMessages.@Nullable Span previewed) {
         then(previewed == null ? kept.span(range) : CompletableFuture.completedFuture(previewed), span -> {
-            CompletableFuture<DeliveredMessages.Size> size = kept.measure(range, span, maxAge());
+            CompletableFuture<DeliveredMessages.Size> size = kept.measure(range, span, this::isSendable);
             counting = size;
             then(size, found -> {
                 unread = span;
@@ -156,8 +156,8 @@ final class Replay {
                 loop::execute);
     }
 
-    private Duration maxAge() {
-        return target.settings().queue().maxAge();
+    private boolean isSendable(ApplicationMessage message) {
+        return target.allows(message, clock.millis());
     }
 
     private void step() {
@@ -183,7 +183,7 @@ final class Replay {
         } else if (span == null) {
             finish();
         } else {
-            then(kept.read(range, span, maxAge()), page -> {
+            then(kept.read(range, span, this::isSendable), page -> {
                 read.addAll(page.entries());
                 unread = page.next() == null ? null : new DeliveredMessages.Span(page.next(), span.end());
                 step();
@@ -233,7 +233,7 @@ final class Replay {
         for (long weight = 0; weight < chunkWeight && !read.isEmpty(); ) {
             ApplicationMessage original = read.remove().message();
             ApplicationMessage corrected = original.correctedBy(clock);
-            if (!DeliveredMessages.hasExpired(corrected, maxAge(), now)) {
+            if (target.allows(corrected, now)) {
                 // It arrives anew, so that it does not count as an old backlog.
                 MessageProperties remaining =
                         corrected.unexpired(now).orElseThrow().properties();

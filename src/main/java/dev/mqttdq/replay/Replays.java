@@ -34,6 +34,15 @@ public final class Replays {
 
         BridgeSettings settings();
 
+        /** Whether the stored messages of a topic must no longer be sent. */
+        boolean excludes(String topic);
+
+        /** Whether a kept message has neither expired nor been excluded. */
+        default boolean allows(ApplicationMessage message, long nowMillis) {
+            return !excludes(message.topic())
+                    && !DeliveredMessages.hasExpired(message, settings().queue().maxAge(), nowMillis);
+        }
+
         /** Why nothing can be sent for now; null if there is no such reason. */
         @Nullable
         String obstacle();
@@ -177,12 +186,16 @@ public final class Replays {
 
     /** What a replay of this span would send. Cancelling the result ends the search. */
     public CompletableFuture<DeliveredMessages.Size> preview(ReplayRange range, DeliveredMessages.Span span) {
-        return kept.measure(range, span, target.settings().queue().maxAge());
+        return kept.measure(range, span, this::isSendable);
     }
 
     /** The first page of the same messages. */
     public CompletableFuture<DeliveredMessages.Page> read(ReplayRange range, DeliveredMessages.Span span) {
-        return kept.read(range, span, target.settings().queue().maxAge());
+        return kept.read(range, span, this::isSendable);
+    }
+
+    private boolean isSendable(ApplicationMessage message) {
+        return target.allows(message, runtime.messageClock().millis());
     }
 
     /**

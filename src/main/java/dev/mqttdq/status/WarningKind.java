@@ -40,7 +40,6 @@ public enum WarningKind implements Labelled {
     MOVE_PENDING(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     QOS_DOWNGRADED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     SESSION_EXPIRY_REDUCED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
-    SPARKPLUG_REORDERED(Effect.NOTICE, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     FIRST_HOP_FAILED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.ON_CHANGE),
     BROKER_BACKLOG(Effect.NOTICE, Lifetime.EVENT, LogPolicy.SUMMARIZED),
     UNSUBSCRIBE_PENDING(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
@@ -48,7 +47,6 @@ public enum WarningKind implements Labelled {
     LOSS_UNOBSERVABLE(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
     ARRIVAL_FIELD_SKIPPED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.HOURLY),
     CLOCK_BEHIND(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.ON_CHANGE),
-    UNLIMITED_DRAIN(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     BATCH_OVERHEAD(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.DAILY),
 
     // The connections to a broker

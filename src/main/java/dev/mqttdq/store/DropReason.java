@@ -55,6 +55,8 @@ public enum DropReason implements Labelled {
     INVALID_BATCH,
     /** Its Message Expiry Interval ran out only because the system clock stepped. */
     CLOCK_STEP,
+    /** It was still queued when {@code exclude_topic} excluded its topic. */
+    EXCLUDED,
     /** The source held it for a filter that was removed, and that has moved to no other bridge. */
     FILTER_REMOVED,
     /** An operator removed it after saving it in an export. */
@@ -85,6 +87,7 @@ public enum DropReason implements Labelled {
         return switch (this) {
             case HUNG_UP,
                     CLOCK_STEP,
+                    EXCLUDED,
                     RETRIES_EXHAUSTED,
                     INVALID_TOPIC,
                     INVALID_BATCH,

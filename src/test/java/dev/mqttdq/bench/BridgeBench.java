@@ -42,6 +42,7 @@ final class BridgeBench {
             local { server = "%s" }
             remotes { far { server = "%s" } }
             bridges { bench { remote = far, filter_topic = "devices/#", remote_topic = "fwd/${topic}", proto_ver = %s } }
+            bridges.bench.max_publish_rate = 0
             """;
 
     private final int messages;

@@ -45,7 +45,7 @@ final class CapacityBench {
             defaults = v2
             remotes.far.server = "%s"
             bridges.bench { source = listener, remote = far, filter_topic = "#", remote_topic = "${topic}"
-              buffer_pool_size = %d, queue.max_total_bytes = %dMB }
+              max_publish_rate = 0, buffer_pool_size = %d, queue.max_total_bytes = %dMB }
             listener { port = %d, allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["#"] }] }
             """;
 

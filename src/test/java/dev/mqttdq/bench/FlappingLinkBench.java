@@ -100,7 +100,7 @@ final class FlappingLinkBench {
             }
             return """
                     remotes.NAME.server = "127.0.0.1:%d"
-                    bridges.NAME { remote = NAME, filter_topic = "%s#", remote_topic = "${topic}" }
+                    bridges.NAME { remote = NAME, max_publish_rate = 0, filter_topic = "%s#", remote_topic = "${topic}" }
                     %s
                     """.formatted(link.port(), prefix(), variant.settings).replace("NAME", name);
         }

@@ -39,6 +39,7 @@ final class LinkBench {
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
             bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }
+            bridges.bulk.max_publish_rate = 0
             bridges.alarms { remote = far, filter_topic = "alarm", remote_topic = "${topic}", priority = 9 }
             """;
 

@@ -100,20 +100,6 @@ class LateDataIT {
     }
 
     @Test
-    void theStatusCommandSaysThatALongBacklogWillBeSentAtFullSpeed() {
-        try (ServiceProcess service = start("")) {
-            interrupt();
-            for (int stored : List.of(600, 1_200)) {
-                device.publishEach(600, 1, "plant/temp");
-                service.status().await("up", stats -> stats.enqueue() == stored);
-            }
-
-            assertThat(Commands.run(service, "status"))
-                    .contains("Note on up: the backlog will be sent at full speed", "max_publish_rate");
-        }
-    }
-
-    @Test
     void verifyRecognizesWrappedMessagesInBatches() {
         try (ServiceProcess service = start("batch.topic = batches, arrival_field = time, arrival_wrap = values")) {
             JsonNode result = service.status().post("/bridges/up/verify?topic=plant/probe", "");

@@ -265,7 +265,7 @@ final class ConfigurationDocuments {
             case INTEGER ->
                 (type.acceptsAuto() ? "`auto` or " : "") + "integer, "
                         + (isUnbounded(type) ? type.min() + " or more" : type.min() + " to " + type.max());
-            case RATE -> "number, 0 or more";
+            case RATE -> "`auto` or number, 0 or more";
             case TEXT -> "text";
             case SECRET -> "secret";
             case SIZE -> "size";
@@ -357,7 +357,6 @@ final class ConfigurationDocuments {
         return switch (type.kind()) {
             case BOOLEAN -> "java.lang.Boolean";
             case INTEGER -> type.acceptsAuto() ? "java.lang.String" : "java.lang.Integer";
-            case RATE -> "java.lang.Double";
             case LIST -> "java.util.List<java.lang.String>";
             default -> "java.lang.String";
         };
@@ -470,7 +469,7 @@ final class ConfigurationDocuments {
                 schema.put("maximum", type.max());
             }
             case RATE -> {
-                schema.put("type", List.of("integer", "number"));
+                schema.put("type", List.of("integer", "number", "string"));
                 schema.put("minimum", type.min());
                 schema.put("maximum", type.max());
             }

@@ -85,7 +85,6 @@ class HandwrittenConfigurationTest {
             bridges.b.queue.max_age = 3600            | read as 3600 milliseconds
             bridges.b.queue.max_total_bytes = 500     | read as 500 bytes
             remotes.r.ssl.sni = example               | remotes.r.ssl.enable is false
-            bridges.b.filter_topic = "spBv1.0/#"      | buffer_pool_size = 1
             remotes.r.username = 's3cret'             | username on line 3 starts with a single or typographic quote
             bridges.b.filter_topic = [a, “s3cret”]    | use double quotes
             remotes.r.username = "s3cret";            | username on line 3 has a ';'

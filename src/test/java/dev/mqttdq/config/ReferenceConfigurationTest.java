@@ -62,7 +62,7 @@ class ReferenceConfigurationTest {
                         Map.entry("remote_retain", "${retain}"),
                         Map.entry("max_publish_retries", -1),
                         Map.entry("ack_timeout_s", 30L),
-                        Map.entry("max_publish_rate", 0),
+                        Map.entry("max_publish_rate", "auto"),
                         Map.entry("max_hops", 0),
                         Map.entry(
                                 "queue",

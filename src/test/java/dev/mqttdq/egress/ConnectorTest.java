@@ -13,6 +13,7 @@ import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.Will;
 import dev.mqttdq.simulation.SimulatedRemote;
@@ -332,7 +333,10 @@ class ConnectorTest {
                         InstantSource.system(),
                         stored -> {},
                         (message, added) -> {},
-                        new RetainedOrder()));
+                        new RetainedOrder(),
+                        () -> 0,
+                        new SubscribedTopics(),
+                        topic -> false));
         pool.start();
         return pool;
     }

@@ -11,7 +11,6 @@ import dev.mqttdq.testkit.LocalSide;
 import dev.mqttdq.testkit.MemoryQueue;
 import dev.mqttdq.testkit.ScriptedPeer;
 import io.netty.handler.codec.mqtt.MqttProperties;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -86,18 +85,6 @@ class LoopedMessagesIT {
 
             broker.awaitReceived(PUBACK, 3);
             assertThat(queue.texts()).containsExactly("", "payload");
-        }
-    }
-
-    @Test
-    void warnsAtTheFirstSparkplugTopicIfPartitionsWouldReorderIt() {
-        try (ScriptedPeer broker = ScriptedPeer.started();
-                LocalSide side = LocalSide.at(broker.port()).start(List.of(queue, new MemoryQueue()))) {
-            side.awaitSubscribed();
-
-            broker.publish("spBv1.0/plant/NBIRTH/edge", new byte[1], 1, false, 1, MqttProperties.NO_PROPERTIES);
-
-            assertThat(side.awaitWarning("sparkplug_reordered").message()).contains("spBv1.0/plant/NBIRTH/edge");
         }
     }
 

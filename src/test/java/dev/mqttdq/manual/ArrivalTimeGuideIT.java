@@ -9,6 +9,8 @@ import dev.mqttdq.testkit.NodeRedAndInfluxDb;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.TcpProxy;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +31,8 @@ class ArrivalTimeGuideIT {
 
     private static final ManualPage PAGE = ManualPage.read(Path.of("docs/bridges/arrival-time.md"));
 
-    private static final int READINGS = 20_000;
+    private static final int READINGS = 2_000;
+    private static final int OLD_READINGS = 20_000;
     private static final int SENSORS = 20;
     private static final int ROUND = 100;
 
@@ -52,11 +55,7 @@ class ArrivalTimeGuideIT {
                 Mosquitto local = Mosquitto.started();
                 Mosquitto cloud = Mosquitto.started();
                 Publisher sensors = Publisher.to(local)) {
-            receiver.start(PAGE.blocks("json")
-                    .get(0)
-                    .replaceAll("cloud.example.com|localhost", "127.0.0.1")
-                    .replace("\"1883\"", "\"" + cloud.port() + "\"")
-                    .replace("\"8086\"", "\"" + receiver.databasePort() + "\""));
+            startFlow(receiver, cloud.port());
             ServiceProcess.Builder site = ServiceProcess.builder("arrival-time", directory.resolve("data"))
                     .packaged()
                     .config(PAGE.blocks("hocon")
@@ -66,6 +65,8 @@ class ArrivalTimeGuideIT {
 
             try (ServiceProcess service = site.start().awaitReady()) {
                 service.status().awaitOk("up");
+                publishUpTo(ROUND, sensors, service);
+                await().until(() -> firstTimes(receiver).size() == ROUND);
                 // The broker loses Node-RED's session, and Node-RED reconnects only every 15 s.
                 cloud.kill();
                 publishUpTo(READINGS / 2, sensors, service);
@@ -96,6 +97,82 @@ class ArrivalTimeGuideIT {
             periods.forEach((reading, period) ->
                     assertThat(times.get(reading)).as("reading %d", reading).isBetween(period.from, period.to + 1_000));
         }
+    }
+
+    @Test
+    @Timeout(900)
+    void withTheShortestFileAnOldBacklogReachesASubscriberThatReturnsLate(@TempDir Path directory) throws Exception {
+        try (NodeRedAndInfluxDb receiver =
+                        new NodeRedAndInfluxDb(Files.createDirectory(directory.resolve("receiver")));
+                Mosquitto local = Mosquitto.started();
+                Mosquitto cloud = Mosquitto.started();
+                TcpProxy toCloud = TcpProxy.to(cloud);
+                Publisher sensors = Publisher.to(local)) {
+            startFlow(receiver, toCloud.port());
+            Path data = directory.resolve("data");
+            ServiceProcess.Builder site = ServiceProcess.builder("shortest-file", data)
+                    .packaged()
+                    .property("mqtt-dq.local.server", local.address())
+                    .config("""
+                            remotes.cloud { server = "%s" }
+                            bridges.up { remote = cloud, filter_topic = "sensors/#" }
+                            """.formatted(cloud.address()));
+            try (ServiceProcess service = site.start().awaitReady()) {
+                service.status().awaitOk("up");
+                publishStamped(ROUND, sensors, service);
+                await().until(() -> firstTimes(receiver).size() == ROUND);
+                toCloud.refuse();
+                cloud.kill();
+                publishStamped(OLD_READINGS, sensors, service);
+                await().until(() -> Files.exists(data.resolve("bridge.subscribers/up.properties")));
+                service.kill();
+            }
+            addDowntime(data, Duration.ofHours(33));
+            cloud.start();
+
+            try (ServiceProcess service = site.start().awaitReady()) {
+                await().during(Duration.ofSeconds(15))
+                        .atMost(Duration.ofMinutes(1))
+                        .until(() -> service.bridge("up").toString().contains("awaiting_subscriber"));
+                toCloud.accept();
+
+                await().atMost(Duration.ofMinutes(5))
+                        .pollInterval(Duration.ofSeconds(1))
+                        .until(() -> service.status().bridge("up").queued() == 0);
+                await().pollInterval(Duration.ofSeconds(1))
+                        .untilAsserted(() -> assertThat(firstTimes(receiver).size())
+                                .as(receiver.flowLog())
+                                .isEqualTo(published));
+            }
+        }
+    }
+
+    private static void startFlow(NodeRedAndInfluxDb receiver, int brokerPort) throws Exception {
+        receiver.start(PAGE.blocks("json")
+                .get(0)
+                .replaceAll("cloud.example.com|localhost", "127.0.0.1")
+                .replace("\"1883\"", "\"" + brokerPort + "\"")
+                .replace("\"8086\"", "\"" + receiver.databasePort() + "\""));
+    }
+
+    /** The sensors write the time themselves. Each round fits into the local broker's default queue. */
+    private void publishStamped(int count, Publisher sensors, ServiceProcess service) {
+        for (int index = 1; index <= count; index++) {
+            String payload = "{\"arrived_at\":%d,\"n\":%d}".formatted(1_700_000_000_000L + published, published);
+            sensors.publish(
+                    "sensors/" + published++ % SENSORS, payload.getBytes(UTF_8), 1, false, new MqttProperties());
+            if (index % 500 == 0 || index == count) {
+                service.status().await("up", stats -> stats.enqueue() >= published);
+            }
+        }
+    }
+
+    /** Advances the clock of message ages for the next start. */
+    private static void addDowntime(Path data, Duration downtime) throws IOException {
+        Path clock = data.resolve("clock.properties");
+        String state = Files.readString(clock);
+        assertThat(state).contains("offset=0");
+        Files.writeString(clock, state.replace("offset=0", "offset=" + downtime.toMillis()));
     }
 
     private void publishUpTo(int total, Publisher sensors, ServiceProcess service) {

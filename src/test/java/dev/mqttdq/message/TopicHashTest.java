@@ -34,6 +34,24 @@ class TopicHashTest {
         assertThat(TopicHash.partition(topic, partitions)).isEqualTo(partition);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "spBv1.0/g/NBIRTH/n, spBv1.0/g/n",
+        "spBv1.0/g/DDATA/n/device, spBv1.0/g/n",
+        "site/spBv1.0/g/DDATA/n/device, site/spBv1.0/g/n"
+    })
+    void hashesASparkplugTopicByGroupAndNode(String topic, String key) {
+        assertThat(TopicHash.partition(topic, Integer.MAX_VALUE))
+                .isEqualTo(TopicHash.partition(key, Integer.MAX_VALUE));
+    }
+
+    @Test
+    void spreadsEdgeNodesAndTopicsThatOnlyResembleSparkplug() {
+        assertThat(busiestOfEight(i -> "spBv1.0/g/NDATA/" + i)).isLessThan(1500);
+        assertThat(busiestOfEight(i -> "spBv1.0/STATE/" + i)).isLessThan(1500);
+        assertThat(busiestOfEight(i -> "xspBv1.0/g/DDATA/n/" + i)).isLessThan(1500);
+    }
+
     @Test
     void spreadsTopicsThatDifferInADigit() {
         assertThat(busiestOfEight(i -> "devices/" + i + "/state")).isLessThan(1500);

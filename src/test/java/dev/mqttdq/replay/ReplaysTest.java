@@ -59,6 +59,11 @@ class ReplaysTest {
     private final class Bridge implements Replays.Target {
 
         @Override
+        public boolean excludes(String topic) {
+            return false;
+        }
+
+        @Override
         public BridgeSettings settings() {
             return settings;
         }

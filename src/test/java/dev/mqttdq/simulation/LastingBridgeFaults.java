@@ -27,6 +27,7 @@ final class LastingBridgeFaults {
                 new FlappingLink(),
                 new RefusedTopic(true),
                 new RefusedTopic(false),
+                new MissingSubscriber(),
                 new PoisonOnEveryTopic(),
                 new OversizedBatch(),
                 new BrokerDown(world.remote),
@@ -122,6 +123,42 @@ final class LastingBridgeFaults {
         @Override
         public void end() {
             refuse(topic -> false);
+        }
+    }
+
+    /** After a reconnect, one topic never has a subscriber again. {@link Liveness} bounds its wait. */
+    private final class MissingSubscriber implements LastingFault {
+
+        @Override
+        public Reach.Event event() {
+            return Reach.Event.LASTING_MISSING_SUBSCRIBER;
+        }
+
+        @Override
+        public boolean applies() {
+            return scenario.route(BRIDGE).hasLateSubscriber();
+        }
+
+        @Override
+        public Duration extraTime() {
+            return Liveness.subscriberWait(scenario.bridge(BRIDGE));
+        }
+
+        @Override
+        public void begin(Duration length) {
+            world.ledger.faults.begins(Fault.CUT, length);
+            world.ledger.abandonedTopic = BRIDGE + Faults.DENIED_SUFFIX;
+            linksTo(world.remote).forEach(Link::cut);
+        }
+
+        @Override
+        public Duration holds(Message message) {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public void end() {
+            world.ledger.abandonedTopic = null;
         }
     }
 

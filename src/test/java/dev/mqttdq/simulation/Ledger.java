@@ -70,6 +70,14 @@ final class Ledger {
     private final Map<String, Message> newestStored = new HashMap<>();
     private final Map<String, Long> lastDeliveryAt = new HashMap<>();
     private final Map<String, Long> noSubscriberAt = new HashMap<>();
+
+    /** For each of those topics, whether the client that published it is connected. */
+    private final Map<String, BooleanSupplier> waitingPublishers = new HashMap<>();
+
+    /** The topic that has no subscriber at all, for a lasting fault. */
+    @Nullable
+    String abandonedTopic;
+
     private final Map<String, Integer> deadLettersInARow = new HashMap<>();
     private final Map<String, Long> lastExplained = new HashMap<>();
     final FreeSpace freeSpace = new FreeSpace();
@@ -267,7 +275,8 @@ final class Ledger {
     }
 
     /** The bridge retries it during {@code subscriber_wait_s}, and otherwise counts it as delivered. */
-    void reachedNoSubscriber(Message message) {
+    void reachedNoSubscriber(Message message, BooleanSupplier isPublisherConnected) {
+        waitingPublishers.put(message.topic, isPublisherConnected);
         reach.occurred(Event.NO_SUBSCRIBER);
         message.handedOver = true;
         message.excuse("the remote had no subscriber");
@@ -278,6 +287,11 @@ final class Ledger {
     /** Whether a publish to this topic has found no subscriber since then. */
     boolean lackedSubscriber(String topic, long sinceNanos) {
         return noSubscriberAt.getOrDefault(topic, Long.MIN_VALUE) >= sinceNanos;
+    }
+
+    /** Whether the topic has ever lacked a subscriber, and its publisher is connected now. */
+    boolean isWaitingPublisherConnected(String topic) {
+        return waitingPublishers.getOrDefault(topic, () -> false).getAsBoolean();
     }
 
     void rejectionStillInTransit(Message message) {

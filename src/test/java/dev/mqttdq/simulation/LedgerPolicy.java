@@ -82,9 +82,11 @@ final class LedgerPolicy implements BrokerPolicy {
 
     private boolean lacksSubscriber(ModelConnection connection, Publication publication) {
         boolean reported = connection.v5 && publication.qos() == 1 && !publication.retain();
-        return reported
-                && scheduler.nanoTime() - connectedAt.get(connection) < SUBSCRIBER_DELAY.toNanos()
-                && ledger.mayLackSubscriber(read(publication));
+        if (!reported || !ledger.mayLackSubscriber(read(publication))) {
+            return false;
+        }
+        return scheduler.nanoTime() - connectedAt.get(connection) < SUBSCRIBER_DELAY.toNanos()
+                || read(publication).topic.equals(ledger.abandonedTopic);
     }
 
     @Override
@@ -129,7 +131,7 @@ final class LedgerPolicy implements BrokerPolicy {
                 ledger.rejected(message);
             }
             if (verdict.equals(Verdict.NO_SUBSCRIBERS)) {
-                ledger.reachedNoSubscriber(message);
+                ledger.reachedNoSubscriber(message, () -> isConnected(connection.broker, connection.clientId));
             }
             if (!connection.transport.reachesClient()) {
                 List<Message> lost = lostRejections.computeIfAbsent(connection, any -> new ArrayList<>());
@@ -146,6 +148,11 @@ final class LedgerPolicy implements BrokerPolicy {
             message.contents.forEach(ledger::rejected);
             ledger.batchReordered(message);
         }
+    }
+
+    private static boolean isConnected(ModelBroker broker, String clientId) {
+        Session session = broker.sessions.get(clientId);
+        return session != null && session.connection != null;
     }
 
     /** Allows the service's burst of a tenth of a second. */

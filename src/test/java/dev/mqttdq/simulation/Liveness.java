@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import dev.mqttdq.config.settings.BridgeSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +21,9 @@ final class Liveness {
 
     private static final Duration LENGTH = Duration.ofSeconds(110);
     private static final Duration MAX_DELAY = Duration.ofMinutes(1);
+    /** The longest back-off, and the time to send the messages of the topic. */
+    static final Duration AFTER_SUBSCRIBER_WAIT = Duration.ofSeconds(90);
+
     private static final int SEEDS_PER_PAIR = 5;
 
     /** A status may be ok for a moment, for example between a connect and the next close. */
@@ -34,6 +38,9 @@ final class Liveness {
 
     /** The traffic of this phase that has not arrived yet. */
     private final List<Message> waiting = new ArrayList<>();
+
+    /** For these, the seconds in which their topic was retried for a subscriber on an open connection. */
+    private final Map<Message, Integer> subscriberWaits = new HashMap<>();
 
     private final Map<String, Long> problemShownAtNanos = new HashMap<>();
     private final Map<String, Long> deliveredAtNanos = new HashMap<>();
@@ -130,6 +137,9 @@ final class Liveness {
                 .toNanos();
         boolean stuck = false;
         for (Message message : waiting) {
+            if (message.route.equals(route) && ledger.isWaitingPublisherConnected(message.topic)) {
+                subscriberWaits.merge(message, 1, Integer::sum);
+            }
             if (message.route.equals(route)
                     && now - message.publishedAt > limit
                     && faults.stream().noneMatch(fault -> fault.isProcessing(message))) {
@@ -155,8 +165,17 @@ final class Liveness {
 
     /** The wait counts connected time, so short connections prolong it. The topic must still be retried. */
     private boolean waitsForSubscriber(Message message, long sinceNanos) {
-        return ledger.lackedSubscriber(message.topic, sinceNanos)
-                && !world.scenario.bridge(message.route).subscriberWait().isZero();
+        if (!ledger.lackedSubscriber(message.topic, sinceNanos)) {
+            return false;
+        }
+        Duration wait = subscriberWait(world.scenario.bridge(message.route));
+        return !wait.isZero()
+                && subscriberWaits.getOrDefault(message, 0)
+                        <= wait.plus(AFTER_SUBSCRIBER_WAIT).toSeconds();
+    }
+
+    static Duration subscriberWait(BridgeSettings bridge) {
+        return bridge.hasAutoSubscriberWait() ? Duration.ofMinutes(2) : bridge.subscriberWait();
     }
 
     /** A rate limit can keep a topic's messages late after a fault. The limit on their delay still applies. */

@@ -3,7 +3,6 @@ package dev.mqttdq.simulation;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.status.Warning;
 import java.nio.file.Path;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the status says of a {@code max_publish_rate} that is missing or too low. */
+/** A {@code max_publish_rate} that is too low for the input. */
 class PublishRateScenariosTest {
 
     private static final String UNLIMITED = """
@@ -36,30 +35,23 @@ class PublishRateScenariosTest {
         site.close();
     }
 
-    @Test
-    void aLongBacklogGetsAHintThatChangesNoStatusUntilARateIsSet() {
-        site.start(UNLIMITED);
-        site.uplink.setState(Link.State.REFUSING);
-        publish(1_000);
-        BridgeSnapshot before = site.bridge("up");
-        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+    @ParameterizedTest
+    @ValueSource(strings = {"", "bridges.up.batch { topic = b, receipts = false, max_bytes = 1KB }"})
+    void messagesThatAreTooOldDoNotUseUpTheRate(String more) {
+        site.start(UNLIMITED + "bridges.up { max_publish_rate = 0.1, queue.max_age = 5s }\n" + more);
 
-        publish(1);
+        isAlwaysOk(6, 200);
 
-        assertThat(warningKinds()).contains("unlimited_drain");
-        assertThat(site.bridge("up").statusReason()).isEqualTo(before.statusReason());
-        site.reload(LIMITED);
-        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+        assertThat(site.cloud.published("#")).hasSizeBetween(19, 21);
     }
 
     @Test
-    void batchesWithReceiptsNeedNoHint() {
-        site.start(UNLIMITED + "bridges.up.batch { topic = b, receipts = true }");
-        site.uplink.setState(Link.State.REFUSING);
+    void aBacklogThatOnlyItsMaximumAgeKeepsFromGrowingIsReported() {
+        site.start(LIMITED + "bridges.up.queue.max_age = 20s");
 
-        publish(1_001);
+        isAlwaysOk(6, 7 * 60);
 
-        assertThat(warningKinds()).doesNotContain("unlimited_drain");
+        assertThat(warningKinds()).contains("publish_rate_too_low");
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
@@ -139,7 +140,10 @@ final class PublishingSite implements AutoCloseable {
                         scheduler.clock(),
                         stored -> {},
                         (message, added) -> {},
-                        new RetainedOrder()));
+                        new RetainedOrder(),
+                        () -> 0,
+                        new SubscribedTopics(),
+                        topic -> false));
         pool.start();
         runUntil("it is connected", Duration.ofMinutes(1), pool::isConnected);
         return new Outbound(pool, partitions);

@@ -57,7 +57,7 @@ record Route(
                 bridge.restoreRetained() || bridge.source().retainHandling() != 2,
                 true,
                 bridge.batch().receipts(),
-                !bridge.subscriberWait().isZero(),
+                !bridge.subscriberWait().isZero() && receiver == null,
                 host,
                 receiver);
     }

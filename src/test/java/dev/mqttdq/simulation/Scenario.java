@@ -99,7 +99,7 @@ final class Scenario {
             Map.entry("max_publish_retries", List.of(-1, 3)),
             Map.entry("ack_timeout_s", List.of(3, 10)),
             Map.entry("hang_up_timeout_s", List.of(20, 60)),
-            Map.entry("max_publish_rate", List.of(0, 50, 22.5)),
+            Map.entry("max_publish_rate", List.of(0, 50, 22.5, "auto")),
             Map.entry("max_hops", List.of(0, 3)),
             Map.entry("queue.seg_bytes", List.of("128KB", "1MB")),
             Map.entry("batch.max_delay", List.of("0s", "100ms", "20s")),
@@ -536,11 +536,16 @@ final class Scenario {
 
     /** Derived like {@link #derivedRemoteSettings}, and only where they are valid. */
     private String lastHopSettings(String route) {
+        if (route.equals(QUEUE)) {
+            return "";
+        }
         String settings = fixed.get(route) + reloadable.get(route);
         boolean byArrival = settings.contains("topic_interval_ms = 500") && settings.hashCode() % 3 != 0;
         boolean canWait = settings.contains("proto_ver = v5")
                 && !settings.matches(".*(batch\\.topic|unbatch|remote_qos = [02]|remote_retain = true).*");
-        return (byArrival ? ", topic_interval_by = arrival" : "") + (canWait ? ", subscriber_wait_s = 20" : "");
+        List<String> waits = canWait ? List.of("20", "auto") : List.of("0", "auto");
+        String wait = waits.get(Math.floorMod(settings.hashCode() / 3, waits.size()));
+        return (byArrival ? ", topic_interval_by = arrival" : "") + ", subscriber_wait_s = " + wait;
     }
 
     /** Derived like {@link #derivedRemoteSettings}, so a reload can switch it. */

@@ -35,14 +35,16 @@ final class Simulation {
     /** Bounds the length of a drain that waits for poison messages. */
     private static final int MAX_DOUBLINGS = 6;
 
-    /** The QoS follows the topic, because brokers keep order only within one QoS. */
     record Topic(String name, int qos) {}
+
+    /** Within a burst, its QoS falls from 2 to 0 again and again, and its order must hold nevertheless. */
+    private static final Topic MIXED_QOS = new Topic("t3", 2);
 
     private static final List<Topic> TOPICS = List.of(
             new Topic("t0", 0),
             new Topic("t1", 1),
             new Topic("t2", 2),
-            new Topic("t3", 2),
+            MIXED_QOS,
             new Topic(Message.RETAINED_TOPIC, 1));
 
     private final long seed;
@@ -217,7 +219,7 @@ final class Simulation {
         for (int i = 0; i < count; i++) {
             for (String route : routes) {
                 Topic topic = world.pick(topics);
-                world.publish(route, topic.name, topic.qos, bytes, false);
+                world.publish(route, topic.name, topic.equals(MIXED_QOS) ? 2 - i % 3 : topic.qos, bytes, false);
             }
         }
         // Many faults only matter while messages are in flight.

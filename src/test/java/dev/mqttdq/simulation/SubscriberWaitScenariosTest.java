@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.status.BridgeFinding;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
@@ -81,7 +82,7 @@ class SubscriberWaitScenariosTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "remotes.cloud.connections = 1", "bridges.up.remote_qos = 2", "bridges.up.batch.topic = b"})
-    void withoutTheSettingTheMessagesAreCounted(String more) {
+    void aTopicThatNeverHadASubscriberIsOnlyCounted(String more) {
         startAndLoseTheRemote(PLAIN + more);
         publish("a/1", 500);
 
@@ -159,10 +160,113 @@ class SubscriberWaitScenariosTest {
         assertThat(site.bridge("up").counts().publish()).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "remotes.cloud.connections = 1", "bridges.up.connect_on_demand = false"})
+    void byDefaultATopicWaitsForTheSubscriberThatItHad(String more) {
+        deliverAndLoseTheRemote(PLAIN + more, "a/1");
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
+    void aWaitThatNoMessageHasUsedBeginsAnewWithTheNextConnect() {
+        site.start(WAITING);
+        loseTheRemote();
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
+    void theSubscribersAreKnownAfterAKillDuringTheOutage() throws IOException {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
+
+        site.crash();
+        site.uplink.setState(Link.State.REFUSING);
+        site.start(PLAIN);
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
+    void theSubscribersAreKnownAfterAStopAndARename() {
+        site.start(PLAIN.replace("bridges.up", "bridges.old"));
+        site.local.publish("a/1", "heard");
+        site.run(ofSeconds(1));
+
+        site.stop();
+        loseTheRemote();
+        site.start(PLAIN + "bridges.up.renamed_from = old");
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
+    void theSubscribersOfAnotherServerAreUnknown() {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
+        publish("a/1", 10);
+
+        site.reload(PLAIN + "remotes.cloud.server = \"127.0.0.1:1999\"");
+        returnFor(10);
+
+        assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(10);
+    }
+
+    @Test
+    void byDefaultTopicsWithoutASubscriberAreNeitherRepeatedNorDelayed() {
+        subscribed = "a/heard"::equals;
+        deliverAndLoseTheRemote(PLAIN, "a/heard", "a/unheard");
+        subscribed = "a/heard"::equals;
+        publish("a/unheard", 100);
+        publish("a/heard", 100);
+
+        returnFor(10);
+
+        assertThat(unheardPackets).isEqualTo(101);
+        assertThat(site.bridge("up").counts().publish()).isEqualTo(202);
+    }
+
+    @Test
+    void aTopicThatHasWaitedInVainDoesNotWaitAgain() {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
+        publish("a/1", 1);
+        returnFor(300);
+        assertThat(unheardPackets).isBetween(2, 20);
+        unheardPackets = 0;
+
+        loseTheRemote();
+        publish("a/1", 1);
+        returnFor(300);
+
+        assertThat(unheardPackets).isOne();
+    }
+
+    private void assertThatABacklogWaits() {
+        int before = site.cloud.values("a/1").size();
+        List<String> backlog = publish("a/1", 500);
+
+        returnFor(20);
+        subscribed = topic -> true;
+        site.run();
+
+        assertThat(site.cloud.values("a/1").stream().skip(before)).containsExactlyElementsOf(backlog);
+    }
+
+    private void deliverAndLoseTheRemote(String settings, String... topics) {
+        site.start(settings);
+        site.run(ofMinutes(5));
+        List.of(topics).forEach(topic -> site.local.publish(topic, "heard"));
+        site.run(ofSeconds(1));
+        loseTheRemote();
+    }
+
     /** The wait after the first connect has long ended. */
     private void startAndLoseTheRemote(String settings) {
         site.start(settings);
         site.run(ofMinutes(5));
+        loseTheRemote();
+    }
+
+    private void loseTheRemote() {
         site.uplink.setState(Link.State.REFUSING);
         subscribed = topic -> false;
         site.run(ofSeconds(5));

@@ -21,7 +21,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the settings of a bridge to an MQTT 5 remote, with one connection, one partition and defaults otherwise. */
+/**
+ * Builds the settings of a bridge to an MQTT 5 remote, with one connection and one partition. It sends at full speed,
+ * waits for no subscriber, and has defaults otherwise.
+ */
 public final class BridgeSettingsBuilder {
 
     private final ServerAddress server;
@@ -230,6 +233,8 @@ public final class BridgeSettingsBuilder {
                         Map.entry("remoteQos", remoteQos),
                         Map.entry("remoteRetain", remoteRetain),
                         Map.entry("maxPublishRetries", maxPublishRetries),
+                        Map.entry("maxPublishRate", 0.0),
+                        Map.entry("subscriberWait", Duration.ZERO),
                         Map.entry("ackTimeout", ackTimeout),
                         Map.entry("hangUpTimeout", hangUpTimeout),
                         Map.entry("topicInterval", topicInterval),

@@ -75,9 +75,6 @@ public final class LocalSide implements AutoCloseable {
                 handOver,
                 new EnqueueCounter(builder.name, counters, (message, latency) -> {}, System::nanoTime),
                 monitor);
-        if (partitions.size() > 1) {
-            adapter.expectSeveralPartitions();
-        }
         adapter.setBeanFactory(new DefaultListableBeanFactory());
         adapter.setOutputChannel(router(partitions));
         adapter.afterPropertiesSet();

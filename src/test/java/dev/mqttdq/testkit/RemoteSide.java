@@ -12,6 +12,7 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.RetryAdvice;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.egress.send.RemotePublisher;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -85,7 +86,10 @@ public final class RemoteSide implements AutoCloseable {
                         InstantSource.system(),
                         stored -> {},
                         (message, added) -> {},
-                        new RetainedOrder()));
+                        new RetainedOrder(),
+                        () -> 0,
+                        new SubscribedTopics(),
+                        topic -> false));
     }
 
     /** Opened and sending. */

@@ -33,6 +33,11 @@ public final class RunningSources {
         this.configuration = configuration;
     }
 
+    /** The active configuration. */
+    public Configuration configuration() {
+        return configuration.get();
+    }
+
     public void add(String bridge, IngressAdapter ingress) {
         byBridge.put(bridge, ingress);
     }

@@ -2,6 +2,8 @@ package dev.mqttdq.bridge.status;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.egress.flow.DrainPace;
+import dev.mqttdq.egress.flow.FlowStats;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.function.BinaryOperator;
@@ -16,6 +18,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param window Messages that may be in flight, over all connections
  * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
  * @param bottleneck What limits the rate at which the backlog drains
+ * @param pace Messages per second at which {@code max_publish_rate = auto} sends a backlog; 0 if it holds nothing back
+ * @param paceInput Recent messages per second from the source, which use a part of the pace; 0 without a pace
  * @param protoVer Lowest MQTT version in use on the connections to the remote: v3, v4 or v5; null while disconnected
  * @param nextAttemptAt Time of the next attempt to connect to the remote or the source; null if none is waiting
  */
@@ -25,6 +29,8 @@ public record LinkReport(
         long window,
         long bytesSent,
         Bottleneck bottleneck,
+        long pace,
+        long paceInput,
         @Nullable String protoVer,
         @Nullable Instant nextAttemptAt) {
 
@@ -32,16 +38,41 @@ public record LinkReport(
 
     /** Creates the report of a bridge without a connection. */
     public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
-        this(rttMs, window, bytesSent, bottleneck, null, null);
+        this(rttMs, window, bytesSent, bottleneck, 0, 0, null, null);
+    }
+
+    public static LinkReport of(FlowStats flow, long bytesSent) {
+        DrainPace pace = flow.pace();
+        return new LinkReport(
+                (long) Math.ceil(flow.rttNanos() / 1e6),
+                flow.window(),
+                bytesSent,
+                flow.bottleneck(),
+                pace == null ? 0 : Math.round(pace.perSecond()),
+                pace == null ? 0 : Math.round(pace.inputPerSecond()),
+                null,
+                null);
+    }
+
+    /** Requires a pace. */
+    double secondsToDrain(long backlog) {
+        return (double) backlog / (pace - paceInput);
     }
 
     LinkReport using(@Nullable ProtocolVersion version) {
         return new LinkReport(
-                rttMs, window, bytesSent, bottleneck, version == null ? null : version.label(), nextAttemptAt);
+                rttMs,
+                window,
+                bytesSent,
+                bottleneck,
+                pace,
+                paceInput,
+                version == null ? null : version.label(),
+                nextAttemptAt);
     }
 
     LinkReport retryingAt(Instant time) {
-        return new LinkReport(rttMs, window, bytesSent, bottleneck, protoVer, time);
+        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time);
     }
 
     LinkReport plus(LinkReport other) {
@@ -50,6 +81,8 @@ public record LinkReport(
                 window + other.window,
                 bytesSent + other.bytesSent,
                 bottleneck.or(other.bottleneck),
+                pace + other.pace,
+                paceInput + other.paceInput,
                 BridgeSnapshot.either(
                         protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())),
                 BridgeSnapshot.either(nextAttemptAt, other.nextAttemptAt, BinaryOperator.minBy(Instant::compareTo)));

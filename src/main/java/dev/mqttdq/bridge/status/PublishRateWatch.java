@@ -1,6 +1,5 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;
 import java.math.BigDecimal;
@@ -10,13 +9,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Reports a {@code max_publish_rate} that is too low for the input, and a long backlog that will be sent without one.
- * Thread-safe.
+ * Reports a {@code max_publish_rate} that is too low for the input. Thread-safe.
  */
 public final class PublishRateWatch {
-
-    /** What mosquitto queues for a subscriber by default. */
-    private static final int HARMLESS_BACKLOG = 1_000;
 
     private static final long SAMPLE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -39,21 +34,8 @@ public final class PublishRateWatch {
         this.nanoTime = nanoTime;
     }
 
-    /** @param waiting the messages that wait for a connection or a resume */
-    public void sampleOutage(BridgeSettings settings, long waiting) {
-        boolean paced = settings.maxPublishRate() > 0 || settings.batch().receipts();
-        if (paced || waiting <= HARMLESS_BACKLOG) {
-            warnings.clear(WarningKind.UNLIMITED_DRAIN);
-            return;
-        }
-        warnings.raise(
-                WarningKind.UNLIMITED_DRAIN,
-                "the backlog will be sent at full speed, and the remote may drop what its subscribers cannot keep up with",
-                "Set max_publish_rate below the rate of the slowest subscriber; it applies without a restart");
-    }
-
     /**
-     * @param rate {@code max_publish_rate}
+     * @param rate {@code max_publish_rate}; negative for {@code auto}
      * @param limited whether any rate limit holds messages back now
      * @param packets a counter of the packets to which the rate applies
      */
@@ -62,7 +44,7 @@ public final class PublishRateWatch {
         if (!samples.isEmpty() && last.atNanos - samples.get(samples.size() - 1).atNanos < SAMPLE_NANOS) {
             return;
         }
-        if (rate == 0 || !limited) {
+        if (rate <= 0 || !limited) {
             reset();
             return;
         }

@@ -175,6 +175,10 @@ public final class StatusRules {
         if (finding == Finding.OK && bridge.outlook().fullAt() != null) {
             return "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes";
         }
+        if (finding == Finding.OK && bridge.link().pace() > 0) {
+            return "The backlog is sent at " + bridge.link().pace()
+                    + " messages a second, to protect the remote's subscribers; max_publish_rate = 0 sends at full speed";
+        }
         if (losing || finding.advice == null) {
             return withSource(bridge.source(), finding.advice);
         }

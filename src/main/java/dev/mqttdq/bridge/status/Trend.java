@@ -119,6 +119,8 @@ public final class Trend {
             } else if (messagesPerSecond < 0 && last.published() > first.published()) {
                 drainedAt = after(backlog / -messagesPerSecond, now);
             }
+        } else if (hasBacklog && bridge.link().pace() > 0) {
+            drainedAt = after(bridge.link().secondsToDrain(backlog), now);
         }
         return bridge.with(new BacklogForecast(since, fullAt, fullCause, drainedAt, freeBytes, findingStarts));
     }

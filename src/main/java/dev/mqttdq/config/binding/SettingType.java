@@ -199,7 +199,7 @@ public record SettingType(
             return constraints.isAnnotationPresent(Auto.class) ? number.orAuto(0) : number;
         }
         if (type == double.class) {
-            return rate();
+            return constraints.isAnnotationPresent(Auto.class) ? rate().orAuto(-1.0) : rate();
         }
         if (type == long.class && byDefault.equals(AUTO)) {
             boolean mayBeNothing = constraints.isAnnotationPresent(Min.class);
@@ -229,16 +229,18 @@ public record SettingType(
     private static SettingType time(AnnotatedElement constraints, String key) {
         boolean inSeconds = key.endsWith("_s");
         Function<Duration, Object> format = inSeconds ? Duration::toSeconds : Duration::toMillis;
-        if (constraints.isAnnotationPresent(Auto.class)) {
-            return duration(constraints).formattedBy(Duration.class, format).orAuto(Duration.ofMillis(-1));
-        }
+        SettingType time = time(constraints, key, inSeconds).formattedBy(Duration.class, format);
+        return constraints.isAnnotationPresent(Auto.class) ? time.orAuto(Duration.ofMillis(-1)) : time;
+    }
+
+    private static SettingType time(AnnotatedElement constraints, String key, boolean inSeconds) {
         if (inSeconds) {
-            return number(constraints, " (seconds)", Duration::ofSeconds).formattedBy(Duration.class, format);
+            return number(constraints, " (seconds)", Duration::ofSeconds);
         }
         if (key.endsWith("_ms")) {
-            return number(constraints, " (milliseconds)", Duration::ofMillis).formattedBy(Duration.class, format);
+            return number(constraints, " (milliseconds)", Duration::ofMillis);
         }
-        return duration(constraints).formattedBy(Duration.class, format);
+        return duration(constraints);
     }
 
     /** Null if the elements are not single values. */

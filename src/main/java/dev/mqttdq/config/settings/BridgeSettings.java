@@ -9,7 +9,9 @@ import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import jakarta.validation.constraints.Max;
@@ -44,7 +46,8 @@ import org.springframework.boot.context.properties.bind.Name;
  *     of {@code pool_size}. One partition keeps the order across topics.
  * @param filterTopic Topic filter, or list of filters, to forward. A message that matches several is forwarded once.
  *     Wildcards are allowed; shared subscriptions are not.
- * @param excludeTopic Topic filter, or list of filters, to exclude from {@code filter_topic}.
+ * @param excludeTopic Topic filter, or list of filters, to exclude from {@code filter_topic}. Queued messages of
+ *     these topics become dead letters, unless another bridge sends the topics to the same remote.
  * @param stripPrefix Leading topic levels to remove before {@code ${topic}} is substituted; {@code +} matches any
  *     level. {@code site/+/} turns {@code site/7/temp} into {@code temp}. Every {@code filter_topic} must start with
  *     it.
@@ -66,13 +69,14 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param maxPublishRetries Total attempts before a message is dead-lettered; 0 acts as 1. With -1 attempts are
  *     unlimited, and only poison and undeliverable messages are dead-lettered.
  * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it
- *     has no matching subscribers. Requires MQTT 5. 0 does not wait.
+ *     has no matching subscribers. Requires MQTT 5. {@code auto} waits 120 seconds, and only for a topic that had a
+ *     subscriber before. 0 does not wait.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
  *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
  *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
  * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every
- *     two seconds.
+ *     two seconds. {@code auto} limits only a backlog, to twice the input rate and at least 200.
  * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when
  *     the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
  * @param topicIntervalBy {@code arrival} measures {@code topic_interval_ms} between arrival times, so that a backlog
@@ -127,7 +131,7 @@ public record BridgeSettings(
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,
         @Live @DefaultValue("-1") @Min(-1) int maxPublishRetries,
 
-        @Quiet @Outbound @Name("subscriber_wait_s") @DefaultValue("0") @Min(0)
+        @Quiet @Outbound @Auto @Name("subscriber_wait_s") @DefaultValue("auto") @Min(0)
         Duration subscriberWait,
 
         @Outbound @Name("ack_timeout_s") @DefaultValue("30") @Min(1)
@@ -136,7 +140,7 @@ public record BridgeSettings(
         @Quiet @Live @Name("hang_up_timeout_s") @DefaultValue("300") @Min(0)
         Duration hangUpTimeout,
 
-        @Live @DefaultValue("0") double maxPublishRate,
+        @Live @Auto @DefaultValue("auto") double maxPublishRate,
 
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
@@ -244,6 +248,30 @@ public record BridgeSettings(
 
     public boolean hasAutoWindow() {
         return maxInflight == 0;
+    }
+
+    /** Whether a backlog is sent at the automatic pace. Batches are not, because their receiver stores them. */
+    public boolean pacesBacklog() {
+        return maxPublishRate < 0 && !batch.isEnabled();
+    }
+
+    /** The limit on all messages; 0 for none, also with {@code auto}. */
+    public double fixedPublishRate() {
+        return Math.max(0, maxPublishRate);
+    }
+
+    /** Whether only the topics that had a subscriber before wait for one. */
+    public boolean hasAutoSubscriberWait() {
+        return subscriberWait.isNegative();
+    }
+
+    /** Whether the settings select topics that begin with Sparkplug's namespace, or name it after a prefix. */
+    public boolean mayReceiveSparkplug() {
+        TopicFilter sparkplug = new TopicFilter(TopicHash.SPARKPLUG + "#");
+        boolean named =
+                filterTopic.all().stream().anyMatch(filter -> filter.value().contains(TopicHash.SPARKPLUG));
+        boolean prefixed = unbatch || stripPrefix != null;
+        return named || prefixed || filterTopic.deliversAnyOf(sparkplug);
     }
 
     /** The times between which {@code topic_interval_ms} is measured. */

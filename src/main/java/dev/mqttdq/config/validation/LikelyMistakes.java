@@ -42,13 +42,6 @@ public final class LikelyMistakes {
             }
         }
         for (BridgeSettings bridge : configuration.bridges().values()) {
-            if (bridge.bufferPoolSize() > 1
-                    && bridge.filterTopic().all().stream()
-                            .anyMatch(filter -> filter.value().contains("spBv1.0/"))) {
-                findings.warn(
-                        "bridges." + bridge.name()
-                                + ".filter_topic selects Sparkplug messages, which need order across topics; set buffer_pool_size = 1 and pool_size = 1");
-            }
             String path = "bridges." + bridge.name();
             warnOfFilters(path + ".filter_topic", bridge.filterTopic().all(), findings);
             warnOfFilters(path + ".exclude_topic", bridge.excluded().all(), findings);

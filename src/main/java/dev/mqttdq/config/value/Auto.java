@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks a setting that also accepts {@code auto}. It binds to 0 for an integer, and to a negative duration. */
+/** Marks a setting that also accepts {@code auto}. It binds to 0 for an integer, and to a negative rate or duration. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)
 public @interface Auto {}

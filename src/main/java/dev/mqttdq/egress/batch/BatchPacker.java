@@ -313,18 +313,21 @@ final class BatchPacker {
     }
 
     /**
-     * Expired messages go at once, so that they do not cut batches short. Any other becomes a dead letter when it is
-     * the first.
+     * Expired and excluded messages go at once, so that they do not cut batches short. Any other becomes a dead letter
+     * when it is the first.
      */
     private void dropUndeliverable(StreamCursor cursor, long nowMillis) {
         BridgeSettings current = settings.get();
         cursor.removeIf(stored -> {
-            Outgoing.Impossible expired = Outgoing.expiry(
-                    stored.message().correctedBy(context.runtime().messageClock()), current, nowMillis);
-            if (expired != null) {
-                outcomes.drop(cursor.feed, stored, expired.reason(), 0, expired.detail());
+            Outgoing.Impossible unwanted = Outgoing.EXCLUDED;
+            if (!context.sending().excluded().test(stored.message().topic())) {
+                unwanted = Outgoing.expiry(
+                        stored.message().correctedBy(context.runtime().messageClock()), current, nowMillis);
             }
-            return expired != null;
+            if (unwanted != null) {
+                outcomes.drop(cursor.feed, stored, unwanted.reason(), 0, unwanted.detail());
+            }
+            return unwanted != null;
         });
         StoredMessage first = cursor.peek();
         if (first != null && outgoing(cursor, first, nowMillis) instanceof Outgoing.Impossible impossible) {
@@ -333,6 +336,9 @@ final class BatchPacker {
     }
 
     private Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
+        if (context.sending().excluded().test(stored.message().topic())) {
+            return Outgoing.EXCLUDED;
+        }
         ApplicationMessage forwarded = context.forwarded(cursor.feed, stored, settings.get());
         Outgoing outgoing = Outgoing.inBatch(forwarded, settings.get(), nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());

@@ -149,6 +149,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
                     .batches()
                     .accept(BatchStats.ofSent(batch.messages(), batch.bytesBefore(), publish.packetSize()));
             transmit(connection, refusals.isActive(), List.of(delivery));
+        } else {
+            flow.returnPermit();
         }
         return true;
     }

@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RateLimit;
@@ -15,6 +16,7 @@ import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.springframework.messaging.MessageChannel;
@@ -28,11 +30,18 @@ public record ConnectorContext(
         RepeatedWarning drops,
         RepeatedWarning refusals,
         HangUpEvidence hangUps,
-        AtomicReference<RateLimit> rate) {
+        AtomicReference<RateLimit> rate,
+        DrainPace pace) {
 
     /** When a message first reached the bridge, by the system clock. A resend or a restart does not change it. */
     public long arrivalMillis(StoredMessage stored) {
         return AgeClock.originalTime(runtime.messageClock(), Append.originalArrival(stored));
+    }
+
+    /** The time since a message first reached the bridge, which for a replayed one is before it was stored. */
+    public long ageMillis(StoredMessage stored) {
+        InstantSource clock = runtime.messageClock();
+        return clock.millis() - AgeClock.corrected(clock, Append.originalArrival(stored));
     }
 
     /** A message of the feed as it is forwarded, before the remote's limits apply. */

@@ -121,6 +121,10 @@ public final class PartitionFeed {
         parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, this::isHeldBack);
     }
 
+    public PartitionQueue queue() {
+        return queue;
+    }
+
     /** Makes each topic wait for its messages in these partitions. Call it before the first read. */
     PartitionFeed following(List<FormerPartition> former) {
         predecessors = former;

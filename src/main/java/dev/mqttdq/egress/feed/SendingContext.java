@@ -3,6 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.flow.RemoteLinks;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.StoredMessage;
@@ -12,6 +13,8 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param delivered receives each delivered message, in order per topic
  * @param arrivalFields receives each message that was delivered with {@code arrival_field} set, and whether its payload
  *     could take the field
+ * @param received counts the messages that were stored from the source
+ * @param excluded whether the stored messages of a topic must no longer be sent
  */
 public record SendingContext(
         ConcurrentMap<String, Long> retries,
@@ -43,4 +48,7 @@ public record SendingContext(
         InstantSource systemClock,
         Consumer<StoredMessage> delivered,
         BiConsumer<ApplicationMessage, Boolean> arrivalFields,
-        RetainedOrder retainedOrder) {}
+        RetainedOrder retainedOrder,
+        LongSupplier received,
+        SubscribedTopics subscribedTopics,
+        Predicate<String> excluded) {}

@@ -3,6 +3,7 @@ package dev.mqttdq.egress.flow;
 import dev.mqttdq.loop.RateLimit;
 import java.time.Duration;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies all limits on one connection's sending, and names the one that is reached. Belongs to the connector's loop.
@@ -21,6 +22,8 @@ public final class FlowControl {
     private long throttledUntil;
     private Bottleneck bottleneck = Bottleneck.NONE;
     private long bottleneckAt;
+    private @Nullable DrainPace pace;
+    private long pacedAt;
 
     public FlowControl(InflightWindow window, LinkShare link, Supplier<RateLimit> bridgeRate, long now) {
         this.window = window;
@@ -55,15 +58,24 @@ public final class FlowControl {
         return throttledUntil - now;
     }
 
+    /** The pace of a backlog holds messages back. Call it before {@link #classify}. */
+    public void heldBackBy(DrainPace holding, long now) {
+        pace = holding;
+        pacedAt = now;
+    }
+
     /**
      * Records why a batch ended.
      *
-     * @param paced whether the connection holds messages back for the rate limit of the remote's profile
+     * @param rateLimited whether the connection holds messages back for the rate limit of the remote's profile
      */
-    public void classify(boolean backlogged, boolean outOfMemory, boolean paced, long now) {
+    public void classify(boolean backlogged, boolean outOfMemory, boolean rateLimited, long now) {
+        if (now - pacedAt >= BOTTLENECK_VISIBLE) {
+            pace = null;
+        }
         Bottleneck withoutBacklog = outOfMemory ? Bottleneck.MEMORY : Bottleneck.NONE;
         Bottleneck own = backlogged ? reachedLimit(now) : withoutBacklog;
-        Bottleneck reached = paced ? Bottleneck.RATE_LIMIT : own;
+        Bottleneck reached = rateLimited || pace != null ? Bottleneck.RATE_LIMIT : own;
         if (reached != Bottleneck.NONE) {
             bottleneck = reached != Bottleneck.RATE_LIMIT && link.isCongested() ? Bottleneck.LINK : reached;
             bottleneckAt = now;
@@ -83,6 +95,6 @@ public final class FlowControl {
     }
 
     public FlowStats stats() {
-        return new FlowStats(link.rttNanos(), Math.min(window.capacity(), link.windowMessages()), bottleneck);
+        return new FlowStats(link.rttNanos(), Math.min(window.capacity(), link.windowMessages()), bottleneck, pace);
     }
 }

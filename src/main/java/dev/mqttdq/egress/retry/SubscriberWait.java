@@ -14,21 +14,28 @@ public final class SubscriberWait {
      */
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
+    private static final Duration AUTOMATIC = Duration.ofMinutes(2);
+
     private final long waitNanos;
+
+    /** Whether a message has waited in the current wait. Until then, each connect begins it anew. */
+    private boolean used;
 
     /** The connected time since the current wait began. */
     private long elapsedNanos;
 
     private long countedAtNanos;
 
+    /** @param wait negative for {@code auto} */
     public SubscriberWait(Duration wait) {
-        waitNanos = wait.toNanos();
+        waitNanos = (wait.isNegative() ? AUTOMATIC : wait).toNanos();
     }
 
     /** @param moved whether the connector only changed to another connection to the same server */
     public void connected(boolean moved, long nowNanos) {
-        if (!moved && elapsedNanos > waitNanos + PAUSE_NANOS) {
+        if (!moved && (!used || elapsedNanos > waitNanos + PAUSE_NANOS)) {
             elapsedNanos = 0;
+            used = false;
         }
         countedAtNanos = nowNanos;
     }
@@ -37,6 +44,11 @@ public final class SubscriberWait {
     public void advance(long nowNanos) {
         elapsedNanos += nowNanos - countedAtNanos;
         countedAtNanos = nowNanos;
+    }
+
+    /** A message waits. */
+    public void use() {
+        used = true;
     }
 
     public boolean isActive() {

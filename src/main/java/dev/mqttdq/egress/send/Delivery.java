@@ -38,6 +38,7 @@ public final class Delivery extends Transmission {
         if (hadNoSubscribers()) {
             sender.outcomes().countNoSubscribers(1);
         }
+        sender.recordSubscriber(this);
         sender.outcomes().published(feed, message, sentAtNanos());
     }
 

@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.AcceptedTopics;
@@ -8,6 +9,7 @@ import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.egress.retry.SubscriberWait;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -52,6 +54,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     private final AcceptedTopics acceptedTopics;
     private final SubscriberWait subscriberWait;
+    private final PacedFeeds paced;
     private boolean downgradeLogged;
 
     /** The retry of a parked topic. Nothing follows it until its result. */
@@ -67,7 +70,19 @@ public final class MessageSender extends Sender<Delivery> {
         super(parts, settings);
         acceptedTopics = hangUps.acceptedTopics();
         subscriberWait = new SubscriberWait(settings.subscriberWait());
+        paced = new PacedFeeds(context.pace());
+        if (settings.pacesBacklog() && context.pace().startsWithUnknownAges()) {
+            feeds.forEach(feed -> paced.add(feed, now()));
+        }
         nextSlotCheckNanos = now();
+    }
+
+    @Override
+    public void reconfigure(BridgeSettings next) {
+        super.reconfigure(next);
+        if (!next.pacesBacklog()) {
+            paced.clear();
+        }
     }
 
     @Override
@@ -255,6 +270,7 @@ public final class MessageSender extends Sender<Delivery> {
         if (begunRetry != null) {
             transmit(connection, true, List.of(begunRetry));
         }
+        awaitPace(now);
         if (flow.throttledFor(now) > 0) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         } else {
@@ -262,9 +278,17 @@ public final class MessageSender extends Sender<Delivery> {
         }
     }
 
-    /** Returns whether the feed had a message, sent or not. */
+    private void awaitPace(long now) {
+        long wait = paced.nanosUntilDue(now);
+        if (wait > 0) {
+            flow.heldBackBy(context.pace(), now);
+            pump.runWithin(Duration.ofNanos(wait));
+        }
+    }
+
+    /** Returns whether the feed had a message, sent or not. Only a message that is sent counts towards a rate. */
     private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
-        if (!feed.hasNext() || !flow.acquire(now)) {
+        if (!feed.hasNext() || paced.mustWait(feed, now) || !flow.acquire(now)) {
             return false;
         }
         StoredMessage stored = feed.next();
@@ -273,13 +297,18 @@ public final class MessageSender extends Sender<Delivery> {
             return false;
         }
         if (!hasFewParkedTopics() && parkIfRisky(feed, stored, now)) {
+            flow.returnPermit();
             pump.runSoon();
             return true;
         }
         Outgoing outgoing = outgoing(feed, stored, connection);
         if (outgoing instanceof Outgoing.Impossible impossible) {
+            flow.returnPermit();
             parkOrDrop(feed, stored, impossible);
         } else if (outgoing instanceof Outgoing.Send send) {
+            if (settings.pacesBacklog()) {
+                paced.sent(feed, context.ageMillis(stored), now);
+            }
             OutboundPublish publish = send.publish();
             if (publish.retain()) {
                 flow.sentRetained(now);
@@ -295,9 +324,7 @@ public final class MessageSender extends Sender<Delivery> {
     private void parkOrDrop(PartitionFeed feed, StoredMessage stored, Outgoing.Impossible impossible) {
         boolean parked = impossible.reason() == DropReason.INVALID_TOPIC
                 && outcomes().parkIfDeadLettersAreFull(feed, stored, impossible.detail());
-        if (parked) {
-            flow.returnPermit();
-        } else {
+        if (!parked) {
             outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
         }
     }
@@ -338,10 +365,34 @@ public final class MessageSender extends Sender<Delivery> {
         if (!subscriberWait.isActive() || publish.qos() != Qos.AT_LEAST_ONCE || publish.retain()) {
             return false;
         }
+        if (settings.hasAutoSubscriberWait()
+                && !context.sending().subscribedTopics().contains(publish.topic())) {
+            return false;
+        }
+        subscriberWait.use();
         return settings.maxPublishRetries() < 0 || delivery.number() < settings.maxPublishRetries();
     }
 
+    /** Learns from a settled delivery whether its topic has a subscriber. Only the PUBACK of MQTT 5 tells that. */
+    void recordSubscriber(Delivery delivery) {
+        OutboundPublish publish = delivery.publish();
+        boolean reported =
+                publish.qos() == Qos.AT_LEAST_ONCE && limits.features().version() == ProtocolVersion.V5;
+        if (!reported || !settings.hasAutoSubscriberWait()) {
+            return;
+        }
+        SubscribedTopics subscribed = context.sending().subscribedTopics();
+        if (!delivery.hadNoSubscribers()) {
+            subscribed.add(publish.topic());
+        } else if (delivery.number() > 1 && !subscriberWait.isActive()) {
+            subscribed.remove(publish.topic());
+        }
+    }
+
     private Outgoing outgoing(PartitionFeed feed, StoredMessage stored, PublishingConnection connection) {
+        if (context.sending().excluded().test(stored.message().topic())) {
+            return Outgoing.EXCLUDED;
+        }
         Outgoing outgoing = Outgoing.of(
                         context.forwarded(feed, stored, settings),
                         settings,

@@ -44,6 +44,12 @@ public interface BridgeLogs {
     /** Starts a new generation if the partition count changed. All logs must be closed. */
     Layout prepare(LogId root, int partitions);
 
+    /**
+     * Starts a new generation if the current one may hold an edge node's Sparkplug messages in several partitions, as
+     * releases before 0.15.0 stored them. All logs must be closed.
+     */
+    void partitionByEdgeNode(LogId root);
+
     /** The layout as it was last prepared. */
     Layout layout(LogId root);
 

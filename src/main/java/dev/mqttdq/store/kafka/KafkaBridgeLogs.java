@@ -83,9 +83,21 @@ final class KafkaBridgeLogs implements BridgeLogs {
     @Override
     public Layout prepare(LogId root, int partitions) {
         if (layout(root).current().size() != partitions) {
-            logs.addGeneration(root, partitions);
+            logs.addGeneration(root, partitions, true);
         }
         return layout(root);
+    }
+
+    @Override
+    public void partitionByEdgeNode(LogId root) {
+        List<Generation> all = generations(root);
+        if (all.isEmpty()) {
+            return;
+        }
+        Generation current = all.get(all.size() - 1);
+        if (current.partitions().size() > 1 && !Boolean.TRUE.equals(current.byEdgeNode())) {
+            logs.addGeneration(root, current.partitions().size(), true);
+        }
     }
 
     @Override

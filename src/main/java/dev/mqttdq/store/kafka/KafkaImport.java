@@ -106,7 +106,7 @@ public final class KafkaImport implements AutoCloseable {
         LogId root = KafkaBridgeLogs.root(bridge);
         Stream.concat(layout.earlier().stream(), Stream.of(layout.current()))
                 .skip(engine.units.get(root).created())
-                .forEach(generation -> engine.logs.addGeneration(root, generation.size()));
+                .forEach(generation -> engine.logs.addGeneration(root, generation.size(), false));
         return engine.bridgeLogs().layout(root);
     }
 

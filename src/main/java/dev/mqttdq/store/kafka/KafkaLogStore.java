@@ -132,7 +132,7 @@ final class KafkaLogStore implements LogStore {
     private void create(LogId id) {
         LogId root = root(id);
         if (id.equals(root)) {
-            addGeneration(root, 1);
+            addGeneration(root, 1, false);
         } else if (id.equals(deadLetters(root))) {
             String topic = createSideTopic(root, "dead");
             units.change(
@@ -158,12 +158,15 @@ final class KafkaLogStore implements LogStore {
         return topic;
     }
 
-    void addGeneration(LogId root, int partitions) {
+    /** @param byEdgeNode see {@link Generation} */
+    void addGeneration(LogId root, int partitions, boolean byEdgeNode) {
         requireValid(units.writer(root));
         String topic = units.get(root).nextTopic();
         topics.createLog(topic, partitions);
         units.change(
-                root, (unit, table) -> unit.nextTopic().equals(topic) ? unit.withNextGeneration(partitions) : unit);
+                root,
+                (unit, table) ->
+                        unit.nextTopic().equals(topic) ? unit.withNextGeneration(partitions, byEdgeNode) : unit);
     }
 
     @Override
@@ -191,7 +194,8 @@ final class KafkaLogStore implements LogStore {
                 generation.topic(),
                 generation.partitions().stream()
                         .filter(index -> !deleted.equals(new TopicPartition(generation.topic(), index)))
-                        .toList());
+                        .toList(),
+                generation.byEdgeNode());
     }
 
     /** The size of a log when it was last closed. Asking Kafka would need a cluster-wide ACL. */

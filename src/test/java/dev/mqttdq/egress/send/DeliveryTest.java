@@ -12,9 +12,11 @@ import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.CoalescedTask;
 import dev.mqttdq.loop.RateLimit;
@@ -86,12 +88,16 @@ class DeliveryTest {
                     InstantSource.system(),
                     stored -> {},
                     (message, added) -> {},
-                    new RetainedOrder()),
+                    new RetainedOrder(),
+                    () -> 0,
+                    new SubscribedTopics(),
+                    topic -> false),
             new ConnectionLog("b", () -> 0),
             new RepeatedWarning(() -> 0),
             new RepeatedWarning(() -> 0),
             new HangUpEvidence("b", new BackOff(network.random()), 0),
-            new AtomicReference<>(new RateLimit(0)));
+            new AtomicReference<>(new RateLimit(0)),
+            new DrainPace(List.of(feed.queue()), () -> 0, InstantSource.system(), 0));
     private final MessageSender sender = new MessageSender(
             new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), new Owner()),
             settings);

@@ -196,15 +196,6 @@ public final class SourceMonitor {
                 "No action is needed. Set that delay to 0 only if the broker keeps a backlog after UNSUBSCRIBE, as mosquitto does, and EMQX without durable sessions");
     }
 
-    /** Does not degrade the status, because the bridge keeps its guarantees. */
-    public void sparkplugReordered(String topic) {
-        warnings.raise(
-                WarningKind.SPARKPLUG_REORDERED,
-                Printable.of(topic)
-                        + " is a Sparkplug topic, which needs order across topics, but the bridge has several partitions",
-                "Set buffer_pool_size = 1 and pool_size = 1");
-    }
-
     /** A message was skipped for a site tag that another running instance has added. */
     public void siteConflict(String site, String topic) {
         warnings.raise(

@@ -43,6 +43,8 @@ public final class BridgeDirectories implements BridgeLogs {
     static final String FILE = "queue-directories.properties";
     private static final int VERSION = 2;
 
+    private static final long ROOM_FOR_GENERATION = 16 << 20;
+
     private final Path dataDir;
     private final Disk disk;
     private final Catalog catalog;
@@ -139,6 +141,15 @@ public final class BridgeDirectories implements BridgeLogs {
     public Layout prepare(LogId root, int partitions) {
         new QueueLayout(directory(root), disk, unreadable).prepare(partitions);
         return layout(root);
+    }
+
+    @Override
+    public void partitionByEdgeNode(LogId root) {
+        QueueLayout layout = new QueueLayout(directory(root), disk, unreadable);
+        // Without room for new partitions the bridge could not open, and so never free the volume.
+        if (layout.spreadsEdgeNodes() && freeBytes(root) >= ROOM_FOR_GENERATION) {
+            layout.beginGeneration();
+        }
     }
 
     @Override

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
  *
  * <pre>
  * &lt;base_dir&gt;/&lt;bridge&gt;/mqttdq.mark             {@link DirectoryMarker}, with the name of the bridge
- *                     /layout.properties      partitions = n, generation = g
+ *                     /layout.properties      partitions = n, generation = g, sparkplug = edge-node
  *                     /0 … /n-1               the current partitions
  *                     /surplus-&lt;g&gt;-&lt;i&gt;        partition i of an earlier generation g
  *                     /shared-journal         see {@link SharedJournals}
@@ -50,6 +50,9 @@ public final class QueueLayout {
     private static final int VERSION = 1;
     private static final String PRESENT = "\\d{1,9}";
     private static final String SURPLUS = "surplus-\\d{1,9}-\\d{1,9}";
+    /** Marks a current generation that has each Sparkplug edge node in one partition. Earlier releases ignore it. */
+    private static final String SPARKPLUG = "sparkplug";
+
     private static final String DEAD = "dead";
     private static final String DELIVERED = "delivered";
     /** Leaves room for the earlier generations that a renamed bridge adopts. */
@@ -196,6 +199,20 @@ public final class QueueLayout {
      * @throws StorageException if the directory has another owner or is not writable
      */
     public void prepare(int partitions) {
+        prepare(partitions, false);
+    }
+
+    /** Whether an earlier release has created several current partitions, which it filled by topic alone. */
+    boolean spreadsEdgeNodes() {
+        return exists() && partitions() > 1 && !read().containsKey(SPARKPLUG);
+    }
+
+    /** Like {@link #prepare}, although the partition count stays. */
+    void beginGeneration() {
+        prepare(partitions(), true);
+    }
+
+    private void prepare(int partitions, boolean alwaysNew) {
         // Disk format 1 tolerated foreign files beside a queue.
         boolean stored = exists();
         mark.claim(child -> stored || isOwn(child));
@@ -206,13 +223,13 @@ public final class QueueLayout {
                 // An interrupted change has used this number, and what is stored from now on has to follow.
                 write(partitions(), ++generation);
             }
-            if (Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
+            if (!alwaysNew && Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
                 return;
             }
             if (moveToSurplus(generation)) {
                 generation++;
             }
-            write(partitions, generation);
+            write(partitions, generation, true);
         } catch (IOException e) {
             throw DiskErrors.of("cannot create partitions in", directory, e);
         }
@@ -319,8 +336,16 @@ public final class QueueLayout {
                 .toList();
     }
 
+    /** Renumbers the current generation. */
     private void write(int partitions, int generation) {
+        write(partitions, generation, read().containsKey(SPARKPLUG));
+    }
+
+    private void write(int partitions, int generation, boolean byEdgeNode) {
         Properties layout = new Properties();
+        if (byEdgeNode) {
+            layout.setProperty(SPARKPLUG, "edge-node");
+        }
         layout.setProperty("partitions", Integer.toString(partitions));
         layout.setProperty("generation", Integer.toString(generation));
         new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory, disk), FILE);

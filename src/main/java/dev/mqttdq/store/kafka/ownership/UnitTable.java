@@ -50,9 +50,9 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
             return id + "." + (created + 1);
         }
 
-        public Unit withNextGeneration(int partitions) {
+        public Unit withNextGeneration(int partitions, boolean byEdgeNode) {
             Generation next = new Generation(
-                    nextTopic(), IntStream.range(0, partitions).boxed().toList());
+                    nextTopic(), IntStream.range(0, partitions).boxed().toList(), byEdgeNode);
             return new Unit(
                     id,
                     slot,
@@ -82,8 +82,14 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
         }
     }
 
-    /** @param partitions those that have not been deleted */
-    public record Generation(String topic, List<Integer> partitions) {}
+    /**
+     * @param partitions those that have not been deleted
+     * @param byEdgeNode true if it is known to have each Sparkplug edge node in one partition; earlier releases omit it
+     */
+    public record Generation(
+            String topic,
+            List<Integer> partitions,
+            @Nullable Boolean byEdgeNode) {}
 
     static UnitTable decode(Optional<byte[]> document) {
         if (document.isEmpty()) {
