@@ -23,7 +23,7 @@ public interface BridgeOperations {
 
     /** Whether the stored messages of a topic are no longer sent, because the bridge excludes it. */
     static boolean withdraws(String topic, BridgeSettings bridge, Configuration configuration) {
-        return bridge.excluded().matches(topic);
+        return TopicEdit.isWithdrawn(topic, bridge, configuration);
     }
 
     /** Every configured bridge that no other instance owns, disabled ones too, by name. */

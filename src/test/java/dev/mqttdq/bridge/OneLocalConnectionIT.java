@@ -127,8 +127,7 @@ class OneLocalConnectionIT {
 
     private ServiceProcess.Builder site(String more) {
         return ServiceProcess.builder("one-local-login", directory.resolve("data"))
-                .config(configuration(more))
-                .inside();
+                .config(configuration(more));
     }
 
     private String configuration(String more) {
