@@ -134,6 +134,7 @@ class ApiDocumentsTest {
     void openApiDocumentHasEverySnapshotField() throws IOException {
         JsonNode description = JSON.readTree(Files.readString(DESCRIPTION));
         SCHEMAS.forEach((type, name) -> describe(type, (ObjectNode) description.at("/components/schemas/" + name)));
+        QueueSchemas.describe(description.withObject("/components/schemas"));
         // A bridge that keeps no copies responds with this field alone.
         description.withArray("/components/schemas/Replay/required").removeAll().add("enabled");
         // Only a tail omits it, and its messages have a schema of their own.

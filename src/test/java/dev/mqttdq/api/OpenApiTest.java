@@ -17,6 +17,7 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.io.IOException;
+import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -176,10 +177,9 @@ class OpenApiTest {
     }
 
     static Stream<String> operations() throws IOException {
-        JsonNode paths = JSON.readTree(OpenApiTest.class.getResourceAsStream("/api/openapi.json"))
-                .path("paths");
-        return paths.properties().stream()
-                .flatMap(path -> path.getValue().propertyNames().stream()
+        JsonNode document = JSON.readTree(OpenApiTest.class.getResourceAsStream("/api/openapi.json"));
+        return document.path("paths").properties().stream()
+                .flatMap(path -> resolved(path.getValue(), document).propertyNames().stream()
                         .map(method -> method.toUpperCase(Locale.ROOT) + " "
                                 + path.getKey().replace(PLUGIN_PREFIX, "")));
     }
@@ -418,11 +418,17 @@ class OpenApiTest {
     }
 
     private JsonNode resolved(JsonNode node) {
-        return node.has("$ref") ? description.at(node.path("$ref").asString().substring(1)) : node;
+        return resolved(node, description);
+    }
+
+    private static JsonNode resolved(JsonNode node, JsonNode document) {
+        return node.has("$ref")
+                ? document.at(URI.create(node.path("$ref").asString()).getFragment())
+                : node;
     }
 
     private JsonNode operation(String method, String path) {
-        return description.path("paths").path(prefix(path) + path).path(method.toLowerCase(Locale.ROOT));
+        return resolved(description.path("paths").path(prefix(path) + path)).path(method.toLowerCase(Locale.ROOT));
     }
 
     private void assertDescribed(JsonNode reference, HttpResponse<String> actual) {

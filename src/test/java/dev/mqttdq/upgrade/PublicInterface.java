@@ -8,6 +8,7 @@ import dev.mqttdq.testkit.ScriptedPeer;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ final class PublicInterface {
 
     private void routes(JsonNode api) {
         api.path("paths")
-                .forEachEntry((path, methods) -> methods.forEachEntry((method, operation) -> {
+                .forEachEntry((path, methods) -> resolve(methods, api).forEachEntry((method, operation) -> {
                     if (!operation.has("responses")) {
                         return;
                     }
@@ -84,7 +85,9 @@ final class PublicInterface {
 
     private static JsonNode resolve(JsonNode node, JsonNode document) {
         String reference = node.path("$ref").asString("");
-        return reference.startsWith("#") ? resolve(document.at(reference.substring(1)), document) : node;
+        return reference.startsWith("#")
+                ? resolve(document.at(URI.create(reference).getFragment()), document)
+                : node;
     }
 
     private void schema(String name, JsonNode declared, JsonNode document) {
