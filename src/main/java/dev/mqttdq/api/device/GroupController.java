@@ -170,6 +170,10 @@ class GroupController {
 
     /** An outcome is in its record's payload. Any viewer may see it, without the original payload within. */
     private static HttpServletRequest withPayloads(HttpServletRequest request) {
+        // A peer takes a forwarded request with any role for a viewer's.
+        if (!MessageJson.isRedactedFor(request)) {
+            return request;
+        }
         return new HttpServletRequestWrapper(request) {
             @Override
             public boolean isUserInRole(String role) {
