@@ -306,6 +306,32 @@ class DeviceSupportIT {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void carriesADevicesBacklogThroughEitherInstance(int asked, @TempDir Path directory) {
+        QueueNode node = nodes.get(asked);
+        String topic = "d/carried-" + asked + "/cmd";
+        String file = directory.resolve("backlog").toString();
+        // Together they exceed the body of any other forwarded request.
+        List<String> payloads = List.of("a".repeat(700_000), "b".repeat(700_000));
+        payloads.forEach(payload -> cli(node, 0, "messages", "send", "commands", topic, payload));
+
+        assertThat(cli(node, 0, "messages", "export", "commands", "--topic=" + topic, "--output=" + file, "--remove"))
+                .contains("Removed 2 of 2");
+        assertThat(cli(node, 0, "messages", "import", "commands", file)).contains("Imported 2 of 2");
+
+        assertThat(cli(node, 0, "messages", "find", "commands", "--topic=" + topic, "--contains=bb")
+                        .lines())
+                .filteredOn(line -> line.contains(topic))
+                .singleElement()
+                .asString()
+                .contains("waiting");
+        await().untilAsserted(() -> assertThat(
+                        view(node, "commands", "carried-" + asked).outcomes())
+                .extracting(GroupView.Outcome::outcome)
+                .containsExactly("exported", "exported"));
+    }
+
     private static WireClient login(int node, String user) {
         return WireClient.connected(
                 nodes.get(node).awaitListener(),

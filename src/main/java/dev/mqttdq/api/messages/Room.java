@@ -20,6 +20,8 @@ final class Room {
     /** An upper bound of the key that a bridge adds. */
     private static final int KEY_BYTES = 128;
 
+    private static final long MAX_MARGIN_BYTES = 64L << 20;
+
     private final PartitionQueue partition;
     private final PartitionSettings settings;
     private final @Nullable String failure;
@@ -36,8 +38,8 @@ final class Room {
         failure = now.broken() ? "it cannot store: " + now.problem() : null;
         messages = settings.limits().maxMessages() - now.messages();
         recordBytes = settings.limits().maxMessageBytes() - now.liveBytes();
-        // The last eighth is for the overhead of the files, and for the messages that arrive meanwhile.
-        fileBytes = settings.maxTotalBytes() / 8 * 7 - now.diskShare();
+        // The margin is for the overhead of the files, and for the messages that arrive meanwhile.
+        fileBytes = now.limitBytes() - Math.min(now.limitBytes() / 8, MAX_MARGIN_BYTES) - now.diskShare();
     }
 
     /** Reserves room for a message. Returns null, or else the limit that it would exceed. */
@@ -57,7 +59,7 @@ final class Room {
             return "it has reached limits.max_message_bytes";
         }
         if (fileBytes < 0) {
-            return "a partition is close to queue.max_total_bytes";
+            return "a partition is close to its size limit (queue.max_total_bytes)";
         }
         if (settings.groupLevels() == 0 || settings.limits().maxGroupMessages() == Long.MAX_VALUE) {
             return null;
