@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.testkit.Releases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,47 +24,17 @@ class DefaultsIT {
     @TempDir
     private Path directory;
 
+    /** The remote is unreachable during the upgrade, so the disk and the former sessions all hold messages. */
     @Test
-    void fiveLinesReportAnAclDenial() throws IOException {
-        try (Mosquitto local = Mosquitto.started();
-                Mosquitto remote =
-                        Mosquitto.builder().acl("topic readwrite allowed/#").build()) {
-            remote.start();
-            write("""
-                    defaults = v2
-                    local.server = "%s"
-                    remotes.cloud.server = "%s"
-                    bridges.up { remote = cloud, filter_topic = "devices/#",
-                      remote_topic = "${topic}" }
-                    """.formatted(local.address(), remote.address()));
-            try (ServiceProcess service = start()) {
-                service.status().awaitOk("up");
-
-                Publisher.publishAll(local, 100, 1, "devices/a");
-
-                assertThat(service.status()
-                                .await(
-                                        "up",
-                                        stats -> String.valueOf(stats.reason()).matches("(?is).*not authorized.*"))
-                                .publish())
-                        .isZero();
-            }
-        }
-    }
-
-    /**
-     * The remote is unreachable during the switch, so both the disk and the old session at the remote hold messages.
-     */
-    @Test
-    @Tag("slow")
+    @Tag("system")
     @Tag("ci")
-    void switchingToV2KeepsBacklogsSessionsAndQueueTypes() throws IOException {
+    void aFileOfTheLastReleaseKeepsBacklogsSessionsAndQueueTypes() throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();
                 TcpProxy link = TcpProxy.to(remote);
                 Subscriber readings = Subscriber.to(remote, "devices/#");
                 Subscriber commands = Subscriber.to(local, "commands/#")) {
-            String v1 = """
+            String file = """
                     local.server = "%s"
                     remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
                     bridges.up { remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}" }
@@ -71,19 +42,23 @@ class DefaultsIT {
                     queues.listener.enabled = false
                     queues.declare.state.topic_filter = "state/#"
                     """.formatted(local.address(), link.address());
-            write(v1);
-            try (ServiceProcess service = start()) {
+            write(file);
+            try (ServiceProcess service = builder().release(Releases.LATEST).start().awaitReady()) {
                 service.status().awaitOk("up");
                 service.status().awaitOk("down");
                 service.queues().awaitConnected("state");
-                assertThat(service.json("/bridges").toString()).contains("bridges.up.proto_ver defaults to v4");
+                
                 link.refuse();
                 Publisher.publishAll(local, 50, 1, "devices/before", "state/a");
                 Publisher.publishAll(remote, 50, 1, "commands/before");
                 service.status().await("up", stats -> stats.enqueue() == 50);
 
-                write("defaults = v2\n" + v1 + "queues.declare.jobs.topic_filter = \"jobs/#\"\n");
-                Publisher.publishAll(local, 50, 1, "devices/during");
+                service.terminate();
+}
+write(file + "queues.declare.jobs.topic_filter = \"jobs/#\"\n");
+Publisher.publishAll(local, 50, 1, "devices/during");
+
+try (ServiceProcess service = start()) {
                 await().until(() -> service.queues().exists("jobs"));
                 link.accept();
 

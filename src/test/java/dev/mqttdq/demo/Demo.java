@@ -98,8 +98,6 @@ public final class Demo {
             EmbeddedBroker local, RemoteSite remote, int restPort, int listenerPort) {
         return Map.ofEntries(
                 Map.entry("server.port", restPort),
-                Map.entry("server.address", "127.0.0.1"),
-                Map.entry("management.server.address", "127.0.0.1"),
                 Map.entry("mqtt-dq.queues.listener.address", "127.0.0.1"),
                 Map.entry("mqtt-dq.queues.listener.port", listenerPort),
                 Map.entry("mqtt-dq.queues.listener.allow_anonymous", true),
@@ -117,7 +115,6 @@ public final class Demo {
                 Map.entry("spring.main.banner-mode", "off"),
                 Map.entry("logging.level.org.springframework", "warn"),
                 Map.entry("logging.level.org.apache", "warn"),
-                Map.entry("mqtt-dq.defaults", "v2"),
                 Map.entry("mqtt-dq.node-name", "demo"),
                 Map.entry("mqtt-dq.data-dir", DIRECTORY.resolve("data").toString()),
                 Map.entry("mqtt-dq.local.server", local.address()),

@@ -257,6 +257,7 @@ public final class ServiceProcess implements AutoCloseable {
         private List<String> program = List.of();
         private List<String> wrapper = List.of();
         private boolean inside;
+        private Path workingDirectory = Path.of("").toAbsolutePath();
 
         private Builder(String name, Path dataDir) {
             this.name = name;
@@ -307,6 +308,11 @@ public final class ServiceProcess implements AutoCloseable {
         /** An environment variable. */
         public Builder env(String variable, String value) {
             environment.put(variable, value);
+            return this;
+        }
+
+        public Builder workingDirectory(Path directory) {
+            workingDirectory = directory;
             return this;
         }
 
@@ -384,6 +390,7 @@ public final class ServiceProcess implements AutoCloseable {
             line.addAll(0, wrapper);
             try {
                 ProcessBuilder builder = new ProcessBuilder(line)
+.directory(workingDirectory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
                 builder.environment().putAll(environment);
