@@ -51,8 +51,8 @@ function Field({id, field: {key, label, help, spec, required}, name, value, befo
       ${spec.writeOnly ? html`<${SecretInput} ...${common} keepable=${before === MASK} />`
         : key === 'remote' || key === 'source' ? html`<${Choice} ...${common} choices=${[...new Set(['', ...remotes, LOCAL, key === 'source' ? 'listener' : ''])]} />`
         : isList(spec) ? html`<${Lines} ...${common} />`
-        : spec.type === 'boolean' && !('x-derived-default' in spec) ? html`<${Switch} ...${common} />`
-        : spec.type === 'boolean' ? html`<${Choice} ...${common} fallback=${`automatic: ${common.fallback}`} choices=${['', true, false]} />`
+        : spec.type === 'boolean' && ['true', 'false', ''].includes(common.fallback) ? html`<${Switch} ...${common} />`
+        : spec.type === 'boolean' ? html`<${Choice} ...${common} choices=${['', true, false]} />`
         : spec.enum ? html`<${Choice} ...${common} choices=${['', ...spec.enum]} />`
         : html`<${Text} ...${common} />`}
       <p class="hint" id=${`${id}-hint`}>
@@ -94,12 +94,14 @@ function Choice({described, value, change, fallback, choices}) {
     </select>`;
 }
 
-function Switch({described, value, change, fallback}) {
+function Switch({described, spec, value, change, fallback}) {
+  // Writing a derived default differs from omitting it.
+  const omitted = 'x-derived-default' in spec ? null : fallback;
   const checked = String(value ?? fallback) === 'true';
   return html`
     <span class="switch">
       <input ...${described} type="checkbox" checked=${checked}
-             onChange=${event => change(String(event.target.checked) === fallback ? '' : event.target.checked)} />
+             onChange=${event => change(String(event.target.checked) === omitted ? '' : event.target.checked)} />
       <span aria-hidden="true">${checked ? 'yes' : 'no'}</span>
     </span>`;
 }

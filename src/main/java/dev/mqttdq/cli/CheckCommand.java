@@ -25,7 +25,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -87,10 +86,11 @@ final class CheckCommand implements Callable<Integer> {
             EnvironmentNames names =
                     new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport()));
             Set<String> variables = System.getenv().keySet();
-            Stream.concat(
-                            names.warnings(variables, terminal.variables()::apply).stream(),
-                            names.unreferenced(variables).stream())
-                    .forEach(text -> notices.add(new Notice(Level.WARN, text)));
+            // These variables may not be the service's.
+            ValidationReport findings = ValidationReport.toleratingMistakes();
+            names.check(variables, terminal.variables()::apply, findings);
+            names.unreferenced(variables).forEach(findings::warn);
+            notices.addAll(findings.notices());
             AccountFiles.ofVariables(terminal.variables())
                     .check()
                     .forEach(text -> notices.add(new Notice(Level.WARN, text)));

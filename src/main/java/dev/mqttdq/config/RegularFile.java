@@ -15,7 +15,7 @@ import java.nio.file.Path;
  */
 public final class RegularFile {
 
-    static final int MAX_BYTES = 16 << 20;
+    public static final int MAX_BYTES = 16 << 20;
 
     private RegularFile() {}
 

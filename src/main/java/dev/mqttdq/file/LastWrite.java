@@ -21,10 +21,18 @@ public final class LastWrite {
     public static long before(long limitMillis, List<Path> directories) {
         List<CompletableFuture<Long>> searches = directories.stream()
                 .map(Path::toFile)
-                .map(directory -> CompletableFuture.supplyAsync(() -> newest(directory, limitMillis, DEPTH))
+                .map(directory -> CompletableFuture.supplyAsync(
+                                () -> newest(directory, limitMillis, DEPTH), LastWrite::startThread)
                         .completeOnTimeout(0L, TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .toList();
         return searches.stream().mapToLong(CompletableFuture::join).max().orElse(0);
+    }
+
+    /** A hung volume keeps its thread for ever, so that must not be one of a shared pool. */
+    private static void startThread(Runnable search) {
+        Thread thread = new Thread(search, "last-write");
+        thread.setDaemon(true);
+        thread.start();
     }
 
     private static long newest(File file, long limitMillis, int depth) {

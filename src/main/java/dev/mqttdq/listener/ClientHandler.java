@@ -316,6 +316,11 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         }
     }
 
+    @Override
+    public boolean isClosed() {
+        return over;
+    }
+
     /** Applies a change of the users, the rules or the queues. */
     void refresh(List<MessageQueueSettings> groupedQueues) {
         checkAccess();

@@ -1,6 +1,8 @@
 package dev.mqttdq.message;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -9,6 +11,9 @@ import java.util.stream.Stream;
  * @param all as configured, without duplicates
  */
 public record TopicFilters(List<TopicFilter> all) {
+
+    /** The most that a setting may have. Filters are compared in pairs, and each message with all of them. */
+    public static final int MAX_CONFIGURED = 1_000;
 
     public static final TopicFilters NONE = new TopicFilters(List.of());
 
@@ -50,30 +55,47 @@ public record TopicFilters(List<TopicFilter> all) {
 
     /** The filters that no other one covers. Subscribing to them receives every matching message. */
     public List<TopicFilter> widest() {
-        return all.stream()
-                .filter(filter -> all.stream()
-                        .noneMatch(
-                                other -> !other.equals(filter) && levels(other).covers(levels(filter))))
-                .toList();
+        List<FilterLevels> levels = all.stream().map(TopicFilters::levels).toList();
+        List<TopicFilter> widest = new ArrayList<>();
+        for (int i = 0; i < levels.size(); i++) {
+            if (indexOfOther(levels, i, FilterLevels::covers) < 0) {
+                widest.add(all.get(i));
+            }
+        }
+        return List.copyOf(widest);
+    }
+
+    /** The first other filter that has this relation to the one at the index; -1 if there is none. */
+    private static int indexOfOther(
+            List<FilterLevels> levels, int index, BiPredicate<FilterLevels, FilterLevels> relation) {
+        for (int other = 0; other < levels.size(); other++) {
+            if (other != index && relation.test(levels.get(other), levels.get(index))) {
+                return other;
+            }
+        }
+        return -1;
     }
 
     /** Two of the widest filters that overlap; empty if each topic matches only one. */
     public List<TopicFilter> overlapping() {
         List<TopicFilter> widest = widest();
-        return widest.stream()
-                .flatMap(one -> widest.stream()
-                        .filter(other -> !other.equals(one) && levels(one).overlaps(levels(other)))
-                        .limit(1)
-                        .flatMap(other -> Stream.of(one, other)))
-                .limit(2)
-                .toList();
+        List<FilterLevels> levels = widest.stream().map(TopicFilters::levels).toList();
+        for (int i = 0; i < levels.size(); i++) {
+            int other = indexOfOther(levels, i, FilterLevels::overlaps);
+            if (other >= 0) {
+                return List.of(widest.get(i), widest.get(other));
+            }
+        }
+        return List.of();
     }
 
     /** Whether a topic can match both these and the other filters. */
     public boolean overlaps(TopicFilters others) {
+        List<FilterLevels> theirs =
+                others.all.stream().map(TopicFilters::levels).toList();
         return all.stream()
-                .anyMatch(
-                        one -> others.all.stream().anyMatch(other -> levels(one).overlaps(levels(other))));
+                .map(TopicFilters::levels)
+                .anyMatch(one -> theirs.stream().anyMatch(one::overlaps));
     }
 
     /** Whether one of these filters delivers every topic that the other does. */

@@ -10,6 +10,7 @@ import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.ProbeDrops;
 import dev.mqttdq.mqtt.PublishExchange;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -169,6 +170,19 @@ final class FirstHopProbe {
 
     /** Records the result, and any loss with its remedy. */
     private boolean keepsAll(Qos qos, int count) throws IOException {
+        ProbeDrops drops = network.probeDrops(source);
+        drops.add(count);
+        int kept = 0;
+        try {
+            kept = publishAndCount(qos, count);
+            return kept == count;
+        } finally {
+            // A broker that queues nothing for the session counts no drop either.
+            drops.add(kept == 0 ? -count : -kept);
+        }
+    }
+
+    private int publishAndCount(Qos qos, int count) throws IOException {
         int first = published;
         publish(qos, count);
         try (Subscriber subscriber = new Subscriber(SESSION_EXPIRY, first, count)) {
@@ -183,7 +197,7 @@ final class FirstHopProbe {
                 reportLoss(qos, count, kept);
             }
             subscriber.goOffline();
-            return kept == count;
+            return kept;
         }
     }
 

@@ -73,7 +73,7 @@ class ConfigurationApiIT {
         assertThat(response.statusCode()).isEqualTo(200);
         assertThat(response.headers().firstValue("Content-Type")).hasValue(PluginApi.JSON);
         assertThat(response.body())
-                .contains("\"filter_topic\":\"site/#\"", "\"max_inflight\":32", "\"password\":\"******\"")
+                .contains("\"filter_topic\":\"site/#\"", "\"max_inflight\":\"auto\"", "\"password\":\"******\"")
                 .doesNotContain("hush");
     }
 

@@ -73,7 +73,7 @@ class CommandLineTest {
         assertThat(run("check", file("""
                         local { server = l, username = u, password = p }
                         remotes.here { server = "127.0.0.1", username = u, password = p }
-                        remotes.a { server = h, username = u, password = p }
+                        remotes.a { server = "mqtt://h", username = u, password = p }
                         remotes.b { server = h, ssl { enable = true, verify = verify_none } }
                         remotes.c { server = h, ssl.enable = true, username = u, password = p }
                         """))).isEqualTo(ExitCode.OK);

@@ -55,9 +55,10 @@ class BatchConfigurationTest {
             proto_ver = v5                        | false
             """)
     void warnsOfBatchesThatABrokerCanDropSilently(String settings, boolean warns) {
-        List<String> warnings = bridges("bridges.b { SENDER, " + settings + " }").load().notices().stream()
-                .map(Notice::text)
-                .toList();
+        List<String> warnings =
+                bridges("bridges.b { SENDER, batch { receipts = false }, " + settings + " }").load().notices().stream()
+                        .map(Notice::text)
+                        .toList();
 
         assertThat(warnings.stream().anyMatch(text -> text.contains("b.batch.receipts is false")))
                 .isEqualTo(warns);
@@ -74,7 +75,7 @@ class BatchConfigurationTest {
     @Test
     void routesNameTheBatch() {
         Configuration configuration = bridges(
-                        "bridges.a { SENDER }, bridges.b { RECEIVER, strip_prefix = \"batches/\" }")
+                        "bridges.a { SENDER, batch.receipts = true }, bridges.b { RECEIVER, strip_prefix = \"batches/\" }")
                 .load();
 
         assertThat(Stream.of(

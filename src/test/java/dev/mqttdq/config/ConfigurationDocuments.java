@@ -62,7 +62,7 @@ final class ConfigurationDocuments {
                     "watch_drops",
                     "unsubscribe_delay"));
 
-    /** The defaults that depend on other settings or on the site, in words. */
+    /** The defaults that depend on other settings or on the site, in words, unless the declared one serves. */
     static final Map<String, String> DERIVED_DEFAULTS = Map.ofEntries(
             Map.entry("bridges.proto_ver", "the remote's"),
             Map.entry("bridges.proto_fallback", "`true` if both `proto_ver` are unset"),
@@ -70,12 +70,16 @@ final class ConfigurationDocuments {
             Map.entry("bridges.keepalive_s", "the remote's"),
             Map.entry("bridges.pool_size", "`4`; `1` for commands"),
             Map.entry("bridges.buffer_pool_size", "`4`; `1` for commands"),
-            Map.entry("bridges.connect_on_demand", "`true`"),
             Map.entry("remotes.clientid_prefix", "`dq-<site ID>-`"),
             Map.entry("remotes.session_expiry_s", "`1209600`; `86400` in a cluster"),
-            Map.entry("remotes.watch_drops", "`false`"),
+            Map.entry("bridges.batch.receipts", "required with `batch.topic`"),
+            Map.entry("remotes.profile", "by the host"),
+            Map.entry("local.profile", "by the host"),
             Map.entry("local.clientid_prefix", "`dq-<site ID>-`"),
             Map.entry("local.session_expiry_s", "`1209600`; `86400` in a cluster"),
+            Map.entry(
+                    "queues.declare.dead_letter_limits",
+                    "`true` for a regular queue without a written retention or limit"),
             Map.entry("local.watch_drops", "`true`"),
             Map.entry("queues.declare.is_lastvalue", "`false`; `true` with `key_expression`"));
 
@@ -382,7 +386,9 @@ final class ConfigurationDocuments {
                 field.keySet().removeAll(Set.of("default", "examples"));
                 field.put(
                         "x-derived-default",
-                        DERIVED_DEFAULTS.get(section.name() + "." + key).replace("`", ""));
+                        DERIVED_DEFAULTS
+                                .getOrDefault(section.name() + "." + key, setting.byDefault())
+                                .replace("`", ""));
             }
             put(properties, key, field);
             Settings.ALIASES.forEach((alias, meant) -> {

@@ -24,7 +24,7 @@ class ConfigurationProblemsTest {
                   a { remote = nowhere, filter_topic = "x/#/y", remote_topic = "up/#", pool_size = 0, max_inflite = 1 }
                   b { enable = maybe, keepalive_s = "${EMQXDQ_KEEPALIVE}" }
                 }
-                remotes { r { server = "amqps://remote.example.com", ssl.certfile = "c.pem" } }
+                remotes { r { server = "amqps://remote.example.com", ssl { enable = true, certfile = "c.pem" } } }
                 remote { }
                 """);
 
@@ -213,7 +213,7 @@ class ConfigurationProblemsTest {
                         remotes {
                           a { server = "mqtt://user:hunter2@host", password = ["hunter2"], pasword = hunter2 }
                           b { server = "user:hunter2@host@x", password = "hunter2\\u0000" }
-                          c { server = host, password = "${EMQXDQ_SECRET}" }
+                          c { server = host, ssl.enable = true, password = "${EMQXDQ_SECRET}" }
                           d { server = "mqtts://hunter2@host" }
                         }
                         bridges.x { remote = c, filter_topic = a, proto_ver = v4 }

@@ -1,11 +1,11 @@
 package dev.mqttdq.config;
 
-import dev.mqttdq.testkit.Releases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
@@ -43,22 +43,23 @@ class DefaultsIT {
                     queues.declare.state.topic_filter = "state/#"
                     """.formatted(local.address(), link.address());
             write(file);
-            try (ServiceProcess service = builder().release(Releases.LATEST).start().awaitReady()) {
+            try (ServiceProcess service =
+                    builder().release(Releases.LATEST).start().awaitReady()) {
                 service.status().awaitOk("up");
                 service.status().awaitOk("down");
                 service.queues().awaitConnected("state");
-                
+
                 link.refuse();
                 Publisher.publishAll(local, 50, 1, "devices/before", "state/a");
                 Publisher.publishAll(remote, 50, 1, "commands/before");
                 service.status().await("up", stats -> stats.enqueue() == 50);
 
                 service.terminate();
-}
-write(file + "queues.declare.jobs.topic_filter = \"jobs/#\"\n");
-Publisher.publishAll(local, 50, 1, "devices/during");
+            }
+            write(file + "queues.declare.jobs.topic_filter = \"jobs/#\"\n");
+            Publisher.publishAll(local, 50, 1, "devices/during");
 
-try (ServiceProcess service = start()) {
+            try (ServiceProcess service = start()) {
                 await().until(() -> service.queues().exists("jobs"));
                 link.accept();
 

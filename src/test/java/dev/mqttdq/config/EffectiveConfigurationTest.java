@@ -75,13 +75,13 @@ class EffectiveConfigurationTest {
     @Test
     void showsEveryField() {
         Configuration configuration = ConfigurationSources.valid("""
-                        renamed_from = x, source = s, exclude_topic = x, strip_prefix = "a/", site = x, proto_ver = v5
+                        renamed_from = x, source = s, exclude_topic = "a/x", strip_prefix = "a/", site = x, proto_ver = v5
                         priority = 1, max_inflight = auto, arrival_property = true, hang_up_timeout_s = 1
                         batch { topic = b, max_delay = 2s, max_bytes = 1KB, receipts = true }
                         queue { commit_interval = 1s, keep_delivered = 1h, compress = false }
                         """, """
                         connections = 1
-                        ssl { sni = s, cacertfile = a, certfile = b, keyfile = c, alpn = d, cacertdir = e }
+                        ssl { enable = true, sni = s, cacertfile = a, certfile = b, keyfile = c, alpn = d, cacertdir = e }
                         transport = ws, path = "/x", profile = hivemq-cloud, connections = 1
                         username_file = e, password_file = f, proxy = "http://me:pass@proxy:1"
                         auth_method = m, auth_data_file = g

@@ -49,7 +49,7 @@ class MessageQueuesConfigurationTest {
               declare {
                 orders { topic_filter = "orders/#", is_lastvalue = false, dispatch_strategy = round_robin
                   limits { max_message_count = 5, max_message_bytes = 1MB }, consumer_max_inflight = 3
-                  redispatch_interval = 250ms, max_deliveries = 4, data_retention_period = 86400000 }
+                  redispatch_interval = 250ms, max_deliveries = 4, data_retention_period = 86400000ms }
                 "a.b" { topic_filter = "a/+", key_expression = "message.topic" }
               }
             }
@@ -321,8 +321,8 @@ class MessageQueuesConfigurationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1, 1",
-        "250, 250",
+        "1ms, 1",
+        "250 ms, 250",
         "100ms, 100",
         "10s, 10000",
         "1h30m, 5400000",

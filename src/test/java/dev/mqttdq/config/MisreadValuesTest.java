@@ -39,7 +39,7 @@ class MisreadValuesTest {
                 "bridges.b.arrival_field = \"0\"",
                 "bridges.b { arrival_field = at, arrival_wrap = none }",
                 "bridges.b.site = disabled",
-                "bridges.b.batch.topic = on",
+                "bridges.b.batch { topic = on, receipts = true }",
                 "bridges.b.renamed_from = none",
                 "remotes.r.auth_method = none",
                 "remotes.r.ssl { enable = true, cacertfile = none }",
@@ -56,11 +56,11 @@ class MisreadValuesTest {
                 "bridges.b.arrival_field = true",
                 "bridges.b.arrival_field = 1",
                 "bridges.b.site = false",
-                "bridges.b.batch.topic = true",
+                "bridges.b.batch { topic = true, receipts = false }",
                 "bridges.b.exclude_topic = false",
                 "bridges.b.strip_prefix = none",
                 "remotes.r.proxy = off",
-                "remotes.r.profile = none",
+                "remotes.r.profile = off",
                 "remotes.r.fallback_servers = none"
             })
     void aRefusedSwitchIsNotSentToQuotes(String line) {
@@ -84,7 +84,7 @@ class MisreadValuesTest {
     @ValueSource(
             strings = {
                 "remotes.r.ssl { enable = true, sni = disable }",
-                "remotes.r { username = u, password = none }",
+                "remotes.r { ssl.enable = true, username = u, password = none }",
                 "bridges.b.site = \"1\"",
                 "bridges.b.arrival_field = online_at",
                 "listener.rules = [{ allow = true, username = none, topics = [\"$queue/q\"] }]"

@@ -48,13 +48,13 @@ class RoutesTest {
     @Test
     void aListMayComeFromProperties() {
         assertThat(ConfigurationSources.hocon(BOTH_WAYS)
-                        .property("mqtt-dq.bridges.up.filter-topic[0]", "a/#")
+                        .property("mqtt-dq.bridges.up.filter-topic[0]", "devices/#")
                         .property("mqtt-dq.bridges.up.filter-topic[1]", "b")
                         .configuration()
                         .bridges()
                         .get("up"))
                 .extracting(BridgeSettings::filterTopic)
-                .isEqualTo(TopicFilters.of("a/#", "b"));
+                .isEqualTo(TopicFilters.of("devices/#", "b"));
     }
 
     @Test

@@ -26,7 +26,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -63,7 +62,11 @@ class ShortestFileIT {
     }
 
     private Mosquitto tlsRemote(CertificateAuthority authority) {
-        Mosquitto remote = Mosquitto.builder().tls(authority.issue("127.0.0.1")).user("site-1", "secret").persistence().build();
+        Mosquitto remote = Mosquitto.builder()
+                .tls(authority.issue("127.0.0.1"))
+                .user("site-1", "secret")
+                .persistence()
+                .build();
         remote.start();
         return remote;
     }
@@ -75,7 +78,8 @@ class ShortestFileIT {
         Path file = directory.resolve("cacerts");
         try (InputStream pem = Files.newInputStream(authority.certificate());
                 OutputStream out = Files.newOutputStream(file)) {
-            store.setCertificateEntry("ca", CertificateFactory.getInstance("X.509").generateCertificate(pem));
+            store.setCertificateEntry(
+                    "ca", CertificateFactory.getInstance("X.509").generateCertificate(pem));
             store.store(out, "changeit".toCharArray());
         }
         return file;
@@ -121,14 +125,18 @@ class ShortestFileIT {
                     .contains("remotes.cloud.ssl.cacertfile", "remotes.cloud.ssl.verify = verify_none"));
             Publisher.publishAll(local, 10, 1, "devices/a");
 
-            assertThat(service.status().await("to-cloud", stats -> stats.buffered() == 10).drop()).isZero();
+            assertThat(service.status()
+                            .await("to-cloud", stats -> stats.buffered() == 10)
+                            .drop())
+                    .isZero();
             assertThat(remote.log()).doesNotContain("site-1");
         }
     }
 
     @Test
     void aDeniedMessageStaysQueued() {
-        try (Mosquitto remote = Mosquitto.builder().acl("topic readwrite allowed/#").build()) {
+        try (Mosquitto remote =
+                Mosquitto.builder().acl("topic readwrite allowed/#").build()) {
             remote.start();
             String file = """
                     remotes.cloud.server = "%s"
@@ -140,7 +148,9 @@ class ShortestFileIT {
                 Publisher.publishAll(local, 100, 1, "devices/a");
 
                 assertThat(service.status()
-                                .await("up", stats -> String.valueOf(stats.reason()).matches("(?is).*not authorized.*"))
+                                .await(
+                                        "up",
+                                        stats -> String.valueOf(stats.reason()).matches("(?is).*not authorized.*"))
                                 .publish())
                         .isZero();
             }
@@ -162,7 +172,9 @@ class ShortestFileIT {
                 List.of("up", "down").forEach(service.status()::awaitOk);
                 service.terminate();
             }
-            String[] commands = IntStream.range(0, 50).mapToObj(number -> "commands/" + number).toArray(String[]::new);
+            String[] commands = IntStream.range(0, 50)
+                    .mapToObj(number -> "commands/" + number)
+                    .toArray(String[]::new);
             Publisher.publishAll(local, 50, 1, "devices/a");
             Publisher.publishAll(remote, 1, 1, commands);
             try (ServiceProcess other = site("laptop", file).start().awaitReady()) {
@@ -191,7 +203,10 @@ class ShortestFileIT {
                 .start()) {
             await().until(() -> service.log().contains("Web UI and REST API at"));
             Map<String, String> variables = Map.of(
-                    "MQTT_DQ_DATA_DIR", directory.resolve("site").toString(), "SERVER_PORT", Integer.toString(service.port()));
+                    "MQTT_DQ_DATA_DIR",
+                    directory.resolve("site").toString(),
+                    "SERVER_PORT",
+                    Integer.toString(service.port()));
             ByteArrayOutputStream output = new ByteArrayOutputStream();
             PrintStream print = new PrintStream(output, true, StandardCharsets.UTF_8);
 
@@ -202,7 +217,9 @@ class ShortestFileIT {
             assertThat(new CommandLine(InputStream.nullInputStream(), print, print, variables::get).run("status"))
                     .as(output::toString)
                     .isZero();
-            assertThat(service.log()).doesNotContain(Files.readString(directory.resolve("site/operator-password")).strip());
+            assertThat(service.log())
+                    .doesNotContain(Files.readString(directory.resolve("site/operator-password"))
+                            .strip());
         }
     }
 

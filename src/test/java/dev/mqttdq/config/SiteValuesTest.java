@@ -25,7 +25,7 @@ class SiteValuesTest {
             remotes.r { server = h, username = "u-${node}", clientid_prefix = "${node}-${site_id}-" }
             remotes.device { server = h, clientid = "${node}" }
             bridges.b {
-              remote = r, site = "${site_id}", clientid_prefix = "${node}-b-", batch.topic = "batches/${node}"
+              remote = r, site = "${site_id}", clientid_prefix = "${node}-b-", batch { topic = "batches/${node}", receipts = true }
               filter_topic = ["${node}/a/#", "${node}/b"], exclude_topic = "${node}/a/x", strip_prefix = "${node}/"
               remote_topic = "${node}/${site_id}/${topic}"
             }

@@ -115,11 +115,9 @@ class TypedInputTest {
             bridges.b.exclude_topic | debug/# | write the whole topic at the source, as in a/debug/#
             bridges.b.exclude_topic | +/# | covers all of it
             bridges.b.priority | 5 | no effect without another bridge
-            remotes.r.watch_drops | false | no effect without a bridge
             canary.topics | b/canary | no effect without an enabled bridge
             engine.max_slots | 3 | no effect without engine.type
             cluster.peers | a:1 | no effect without cluster.enabled
-            queues.declare.q.dead_letter_queue | d | no effect without max_deliveries
             """)
     void namesWhatWasMeant(String key, String value, String advice) {
         assertThat(findings(key, value)).singleElement().asString().contains(advice);

@@ -258,7 +258,7 @@ class SourceFaultsIT {
     void pacesSubscriptionsForEventGrid() {
         broker.on(SUBSCRIBE, Reaction.reason(0x87));
         String[] filters = IntStream.range(0, 40).mapToObj(i -> "t/" + i).toArray(String[]::new);
-        try (LocalSide side = source().setting("profile", Profile.AZURE_EVENT_GRID)
+        try (LocalSide side = source().setting("chosenProfile", Profile.AZURE_EVENT_GRID)
                 .filter(filters)
                 .start(queue)) {
             side.awaitProblem("refuses");

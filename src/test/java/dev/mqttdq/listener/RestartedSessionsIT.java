@@ -315,6 +315,21 @@ class RestartedSessionsIT {
     }
 
     @Test
+    void aFailedCreationIsRetried() {
+        resume().subscribe("$queue/jobs/work/#");
+        restart();
+        fixture.queues.made = CompletableFuture.failedFuture(new IllegalStateException("no room"));
+        WireClient resumed = resume();
+        await().until(() -> fixture.count("refused_subscriptions") == 1);
+
+        CompletableFuture<Void> retry = new CompletableFuture<>();
+        fixture.queues.made = retry;
+
+        await().until(() -> retry.getNumberOfDependents() > 0);
+        resumed.ping();
+    }
+
+    @Test
     void aDeniedSubscriptionDeliversNothing() {
         WireClient denied = resumeUnderRulesThatDeny("$queue/jobs/work/#");
 

@@ -263,7 +263,7 @@ public final class BridgeSettingsBuilder {
         given.put("link", link);
         given.put("connections", sharedConnections);
         if (profile != null) {
-            given.put("profile", profile);
+            given.put("chosenProfile", profile);
         }
         return TestSettings.of(BrokerSettings.class, given);
     }

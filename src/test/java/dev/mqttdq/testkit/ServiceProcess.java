@@ -390,7 +390,7 @@ public final class ServiceProcess implements AutoCloseable {
             line.addAll(0, wrapper);
             try {
                 ProcessBuilder builder = new ProcessBuilder(line)
-.directory(workingDirectory.toFile())
+                        .directory(workingDirectory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
                 builder.environment().putAll(environment);

@@ -69,7 +69,7 @@ class FirstHopIT {
                                 "kept 1000 of 2500 QoS 1",
                                 "max_queued_messages")
                         .doesNotContain("--no-qos0");
-                assertThat(local.log().lines().filter(line -> line.contains(" as mqtt-dq-verify-")))
+                assertThat(local.log().lines().filter(line -> line.matches(".* as dq-\\w+-verify-.*")))
                         .last()
                         .asString()
                         .as("a clean start ends the session")
@@ -81,6 +81,34 @@ class FirstHopIT {
                 assertThat(service.bridge("to-cloud").path("enqueue").asLong()).isZero();
             }
         }
+    }
+
+    @Test
+    void theDropsOfTheProbeAreNotThoseOfTheSite() {
+        try (Mosquitto local = Mosquitto.builder()
+                .lines("max_queued_messages 1000", "sys_interval 1", "log_type all")
+                .build()) {
+            local.start();
+            try (ServiceProcess service = start(builder(local.port(), "").inside())) {
+                assertThat(verify(service, "mqtt-dq/verify", ExitCode.INVALID)).contains("kept 1000 of 2500 QoS 1");
+
+                // The broker logs each UNSUBSCRIBE of a poll. The second one follows a counter that has the drops.
+                long polls = counterPolls(local);
+                await().until(() -> {
+                    Publisher.publishAll(local, 1, 1, "a");
+                    return counterPolls(local) >= polls + 2;
+                });
+
+                assertThat(service.bridge("to-cloud").toString()).doesNotContain("counted over all its clients");
+            }
+        }
+    }
+
+    private static long counterPolls(Mosquitto local) {
+        return local.log()
+                .lines()
+                .filter(line -> line.contains("Received UNSUBSCRIBE from") && line.contains("to-cloud"))
+                .count();
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.mqttdq.cli.mosquitto.TopicRule.Mapping;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicTemplate;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,6 +63,12 @@ final class ConnectionConverter {
                 // mosquitto uses the host name, which is also the default node name.
                 .orElse(SitePlaceholders.NODE + "."
                         + connection.header().words().get(0));
+        if (connection.all("topic").count() > TopicFilters.MAX_CONFIGURED) {
+            throw connection
+                    .header()
+                    .invalid("has more than " + TopicFilters.MAX_CONFIGURED
+                            + " topic lines; combine them with wildcards");
+        }
         for (TopicRule rule : connection.all("topic").flatMap(TopicRule::parse).toList()) {
             TopicFilter.problemOf(rule.filter())
                     .ifPresentOrElse(
@@ -306,6 +313,15 @@ final class ConnectionConverter {
                 && connection.options().stream()
                         .noneMatch(option ->
                                 option.key().matches("bridge_(cafile|capath|certfile|keyfile|psk|identity)"))) {
+            // mosquitto uses no TLS here, even with a password or at port 8883.
+            boolean looksSecure = connection.last("remote_password").isPresent()
+                    || connection
+                            .last("address")
+                            .filter(option -> option.words().get(0).matches(".*:(8883|443)"))
+                            .isPresent();
+            if (looksSecure) {
+                remote.put("ssl.enable", false);
+            }
             return;
         }
         remote.put("ssl.enable", true);

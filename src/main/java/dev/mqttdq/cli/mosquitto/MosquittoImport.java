@@ -18,6 +18,8 @@ import java.util.stream.Collectors;
 /** Converts the bridges of a mosquitto.conf into a HOCON configuration that uses that mosquitto as its local broker. */
 public final class MosquittoImport {
 
+    private static final int DEFAULT_KEEPALIVE_SECONDS = 60;
+
     private static final String LISTENER_ADVICE =
             ", and only bridges are imported. To replace mosquitto's listener, set"
                     + " listener.port, listener.ssl (certfile, keyfile, cacertfile, crlfile), listener.allow_anonymous,"
@@ -81,6 +83,15 @@ public final class MosquittoImport {
                         option -> local.comment(
                                 option.describe(
                                         "WARNING: mosquitto's own bridge is exempt from these rules; allow the bridged topics for mqtt-dq")));
+        config.global()
+                .last("clientid_prefixes")
+                .ifPresent(option -> local.comment(
+                        option.describe("WARNING: set local.clientid_prefix to a value that starts with it")));
+        config.global()
+                .last("max_keepalive")
+                .filter(option -> option.number(0) > 0 && option.number(0) < DEFAULT_KEEPALIVE_SECONDS)
+                .ifPresent(option -> local.comment(option.describe(
+                        "WARNING: refuses MQTT 3.1.1 clients with a longer keep-alive; set local.keepalive_s to it")));
         boolean hasUser = copyCredential(config, "username", local);
         copyCredential(config, "password", local);
         Optional<Directive> perListener =
@@ -141,6 +152,18 @@ public final class MosquittoImport {
                 .filter(option -> option.words().stream().noneMatch(versions -> versions.contains("5")))
                 .ifPresent(option -> local.comment(option.describe(
                         "WARNING: without MQTT 5, mqtt-dq loses retain flags and properties; add version 5")));
+        listener.last("use_username_as_clientid")
+                .filter(Directive::isTrue)
+                .ifPresent(
+                        option -> local.comment(
+                                option.describe(
+                                        "WARNING: allows one connection for each login, but each bridge opens its own; set local.clientid to the user name, or use a listener without this option")));
+        listener.last("max_connections")
+                .filter(option -> !option.value().startsWith("-"))
+                .ifPresent(
+                        option -> local.comment(
+                                option.describe(
+                                        "WARNING: mosquitto's own bridge does not count, but each bridge of mqtt-dq needs a connection")));
         if (usesWebSocket(listener)) {
             local.put("transport", "ws");
         }

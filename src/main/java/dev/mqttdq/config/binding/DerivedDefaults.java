@@ -1,11 +1,16 @@
 package dev.mqttdq.config.binding;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BatchSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.ProfileOverrides;
+import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.config.settings.SslSettings;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
@@ -66,6 +71,16 @@ final class DerivedDefaults {
             return (BrokerSettings) Objects.requireNonNull(values.get("remote"));
         }
 
+        /** The value of an earlier setting of this broker. */
+        @Nullable
+        Object ofBroker(String setting) {
+            return values.get(isOfLocalBroker() ? "local." + setting : setting);
+        }
+
+        String host() {
+            return ofBroker("server") instanceof ServerAddress server ? server.host() : "";
+        }
+
         boolean isOfLocalBroker() {
             return key.startsWith("local.");
         }
@@ -86,17 +101,25 @@ final class DerivedDefaults {
                             "keepalive",
                             bridge -> Long.toString(bridge.remote().keepalive().toSeconds())),
                     always("connectOnDemand", DerivedDefaults::connectOnDemand),
-                    always("poolSize", bridge -> singleForCommands(bridge, "buffer_pool_size")),
+                    always("poolSize", DerivedDefaults::poolSize),
                     always("bufferPoolSize", bridge -> singleForCommands(bridge, "pool_size"))),
             BrokerSettings.class,
             Map.ofEntries(
+                    always("chosenProfile", DerivedDefaults::profile),
                     always("clientidPrefix", DerivedDefaults::brokerPrefix),
                     always("sessionExpiry", DerivedDefaults::sessionExpiry),
                     // At a remote, the subscription to $SYS would use the link.
                     always("watchDrops", broker -> broker.isOfLocalBroker() ? "true" : null)),
+            ProfileOverrides.class,
+            Map.ofEntries(always("maxPublishRate", DerivedDefaults::serverlessRate)),
+            SslSettings.class,
+            Map.ofEntries(onlyIfWritten("enable"), onlyIfWritten("verify")),
+            BatchSettings.class,
+            Map.ofEntries(onlyIfWritten("receipts")),
             MessageQueueSettings.class,
             Map.ofEntries(
                     always("lastValue", queue -> Boolean.toString(queue.written.containsKey("key_expression"))),
+                    onlyIfWritten("retention"),
                     always("deadLetterLimits", DerivedDefaults::keepsOutlivedMessages),
                     forDevices("groupLevels", DerivedDefaults::groupLevels),
                     forDevices("ackTimeout", queue -> "60s"),
@@ -132,6 +155,11 @@ final class DerivedDefaults {
         return Map.entry(component, new Row(Condition.ALWAYS, value));
     }
 
+    /** A rule asks whether it is written, so the API must not show its default for a client to write back. */
+    private static Map.Entry<String, Row> onlyIfWritten(String component) {
+        return always(component, section -> null);
+    }
+
     private static Map.Entry<String, Row> forDevices(String component, Function<Section, @Nullable String> value) {
         return Map.entry(component, new Row(Condition.DEVICES, value));
     }
@@ -154,6 +182,26 @@ final class DerivedDefaults {
     private static String connectOnDemand(Section bridge) {
         boolean persistent = bridge.values.get("remote_session") == BridgeSettings.RemoteSession.PERSISTENT;
         return Boolean.toString(bridge.remote().connections() == 0 && !persistent);
+    }
+
+    /** Newer IoT Hubs have MQTT 5 and custom topics, which that profile would rule out. */
+    private static @Nullable String profile(Section broker) {
+        return Profile.of(broker.host())
+                .filter(profile -> profile != Profile.AZURE_IOT_HUB)
+                .map(Profile::toString)
+                .orElse(null);
+    }
+
+    private static @Nullable String serverlessRate(Section broker) {
+        boolean isLimited = broker.ofBroker("profile") == Profile.EMQX_CLOUD && Profile.isEmqxServerless(broker.host());
+        return isLimited ? Integer.toString(Profile.EMQX_SERVERLESS_RATE) : null;
+    }
+
+    /** One connection can use up the rate of an Event Grid namespace with one throughput unit. */
+    private static @Nullable String poolSize(Section bridge) {
+        return bridge.remote().profile() == Profile.AZURE_EVENT_GRID
+                ? "1"
+                : singleForCommands(bridge, "buffer_pool_size");
     }
 
     /**

@@ -36,6 +36,9 @@ public final class EffectiveConfiguration {
     /** The keys to omit, because written back, their values would stop following other settings. Null omits none. */
     private final @Nullable Set<String> implied;
 
+    /** False for the REST API of queues, which has EMQX's milliseconds. A configuration needs the units. */
+    private boolean showsUnits = true;
+
     private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {
         this(dataDir, variables, Map.of(), null);
     }
@@ -107,14 +110,20 @@ public final class EffectiveConfiguration {
     public static Map<String, Object> queue(MessageQueueSettings queue, Map<String, String> variables) {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("name", queue.name());
-        tree.putAll(new EffectiveConfiguration(Path.of(""), variables)
-                .tree(Settings.QUEUE, queue, SettingsTree.item("queues.declare", queue.name())));
+        tree.putAll(
+                ofQueueApi(variables).tree(Settings.QUEUE, queue, SettingsTree.item("queues.declare", queue.name())));
         return tree;
     }
 
     /** The options of message queues, as {@code /queues/config} shows them. */
     public static Map<String, Object> options(Options options) {
-        return new EffectiveConfiguration(Path.of(""), Map.of()).tree(new Settings<>(Options.class), options, "");
+        return ofQueueApi(Map.of()).tree(new Settings<>(Options.class), options, "");
+    }
+
+    private static EffectiveConfiguration ofQueueApi(Map<String, String> variables) {
+        EffectiveConfiguration view = new EffectiveConfiguration(Path.of(""), variables);
+        view.showsUnits = false;
+        return view;
     }
 
     private Map<String, Object> tree(Settings<?> settings, Object record, String path) {
@@ -184,7 +193,11 @@ public final class EffectiveConfiguration {
         // A relative path stays valid when the data directory moves.
         boolean isInside = value instanceof Path path && path.startsWith(dataDir) && !path.equals(dataDir);
         String variable = variables.get(key);
-        return variable == null ? plain(setting, isInside ? dataDir.relativize((Path) value) : value) : variable;
+        if (variable != null) {
+            return variable;
+        }
+        Object plain = plain(setting, isInside ? dataDir.relativize((Path) value) : value);
+        return showsUnits && UnitWarnings.lacksUnit(setting, plain) ? UnitWarnings.withUnit(value) : plain;
     }
 
     private static Object plain(Setting setting, Object value) {

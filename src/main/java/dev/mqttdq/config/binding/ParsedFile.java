@@ -1,24 +1,27 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.Problem;
 import java.util.AbstractMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** The tree of a configuration file, with warnings about its syntax that the values no longer reveal. */
+/** The tree of a configuration file, with the findings about its syntax that the values no longer reveal. */
 public final class ParsedFile extends AbstractMap<String, Object> {
 
     private final Map<String, Object> tree;
     private final List<String> warnings;
+    private final List<Problem> mistakes;
     private final ToIntFunction<List<String>> lines;
 
-    public ParsedFile(Map<String, Object> tree, List<String> warnings) {
-        this(tree, warnings, path -> 0);
-    }
-
     /** @param lines gives the line of a path of keys, or 0 if it is unknown */
-    public ParsedFile(Map<String, Object> tree, List<String> warnings, ToIntFunction<List<String>> lines) {
+    public ParsedFile(
+            Map<String, Object> tree,
+            List<String> warnings,
+            List<Problem> mistakes,
+            ToIntFunction<List<String>> lines) {
+        this.mistakes = List.copyOf(mistakes);
         this.lines = lines;
         this.tree = tree;
         this.warnings = List.copyOf(warnings);
@@ -28,8 +31,9 @@ public final class ParsedFile extends AbstractMap<String, Object> {
         return lines.applyAsInt(path);
     }
 
-    List<String> warnings() {
-        return warnings;
+    void report(ValidationReport findings) {
+        warnings.forEach(findings::warn);
+        mistakes.forEach(mistake -> findings.mistake(mistake.key(), mistake.allowed()));
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.InDataDirectory;
 import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
+import dev.mqttdq.message.TopicFilters;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,6 +41,10 @@ public final class SettingsReader {
     private final Map<String, String> variables = new HashMap<>();
     private final Map<String, Object> templates = new HashMap<>();
     private final SiteValues site;
+
+    /** False for the REST API of queues, which takes EMQX's milliseconds, and for what it has stored. */
+    private boolean requiresUnits = true;
+
     private final DerivedDefaults defaults;
     private final BrokerReferences brokers;
     private final AccessGrants grants;
@@ -76,6 +81,7 @@ public final class SettingsReader {
                 new SiteValues(
                         SitePlaceholders.NODE, () -> SitePlaceholders.SITE_ID, prefix -> BrokerSettings.COMMON_PREFIX),
                 false);
+        requiresUnits = false;
     }
 
     /**
@@ -169,6 +175,15 @@ public final class SettingsReader {
             }
             if (value != null) {
                 Object parsed = parsed(setting, withSiteValues(setting, value, key), key);
+                if (parsed instanceof TopicFilters filters && filters.all().size() > TopicFilters.MAX_CONFIGURED) {
+                    findings.mistake(
+                            key,
+                            "must have at most " + TopicFilters.MAX_CONFIGURED
+                                    + " filters; use wildcards, or several bridges");
+                }
+                if (findings.concern(key) && parsed instanceof TopicFilters) {
+                    return type.standIn();
+                }
                 warnOfValue(setting, key, value, parsed);
                 if (!value.equals("") || setting.byDefault().isEmpty()) {
                     return parsed;
@@ -197,9 +212,13 @@ public final class SettingsReader {
         boolean fromVariable = variables.containsKey(key);
         StrayPlaceholders.in(setting, written, fromVariable).ifPresent(phrase -> findings.warn(key + " " + phrase));
         NameAdvice.warning(setting, written).ifPresent(phrase -> findings.warn(key + " " + phrase));
-        UnitWarnings.of(setting, written, parsed)
-                .map(phrase -> fromVariable ? "has an implausible or ambiguous unit in its variable" : phrase)
-                .ifPresent(phrase -> findings.warn(key + " " + phrase));
+        if (requiresUnits && UnitWarnings.lacksUnit(setting, written)) {
+            findings.mistake(key, UnitWarnings.unitRequirement(setting));
+        } else {
+            UnitWarnings.of(setting, written, parsed)
+                    .map(phrase -> fromVariable ? "has an implausible or ambiguous unit in its variable" : phrase)
+                    .ifPresent(phrase -> findings.warn(key + " " + phrase));
+        }
         if (parsed instanceof Path && written.toString().chars().anyMatch(Character::isISOControl)) {
             findings.warn(
                     key + " has a control character; a backslash in double quotes starts an escape such as \\t, so"

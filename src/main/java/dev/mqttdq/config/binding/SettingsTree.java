@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * bridges and other items stay unchanged. For a single use.
  */
 public final class SettingsTree {
+
+    /** The parser has made a part of a password into a key, which no message may show. */
+    private static final java.util.regex.Pattern KEY_WITH_SECRET =
+            java.util.regex.Pattern.compile("(?is)((?:[\\w.-]*\\.)??(?:password|secret))(?!\\.file$)[^\\w-].*");
 
     private final ValidationReport findings;
     private final Map<?, ?> root;
@@ -43,7 +48,7 @@ public final class SettingsTree {
     public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, ValidationReport findings) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (tree instanceof ParsedFile file) {
-            file.warnings().forEach(findings::warn);
+            file.report(findings);
         }
         new SettingsTree(tree, findings).add(settings, "", tree, values, "");
         return values;
@@ -137,6 +142,7 @@ public final class SettingsTree {
         Setting setting = settings.byKey().get(key);
         boolean isList = setting != null && setting.isList();
         Object value = isList ? listed(itself(given), dotted(path, key)) : itself(given);
+        Matcher secret = KEY_WITH_SECRET.matcher(name);
         if (setting != null && setting.hasItems()) {
             addItems(setting, value, values, dotted(path, key));
         } else if (value instanceof Map<?, ?> map && !map.isEmpty()) {
@@ -149,6 +155,8 @@ public final class SettingsTree {
             if (plain != null) {
                 requireOnce(dotted(path, key), values.put(key, plain) != null);
             }
+        } else if (secret.matches()) {
+            findings.refuse(dotted(path, secret.group(1)), "must be one text value; put it in quotes");
         } else if (!settings.isGroup(name)) {
             // Do not show the value: the key may be a mistyped password key.
             findings.refuse(dotted(path, name), DisplayKeys.shorten(settings.unknown(name, value)));

@@ -9,9 +9,11 @@ import dev.mqttdq.config.value.SecretText;
 import dev.mqttdq.message.NearestName;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +26,16 @@ public final class ValidationReport {
 
     private static final int LONGEST_VALUE = 120;
 
+    /** A file of another program can have a problem on every line. */
+    private static final int MAX_PROBLEMS = 200;
+
     /** What precedes the last @ of a URL, or of an address when it has a colon. */
     private static final Pattern CREDENTIALS = Pattern.compile("^(.*://).*@|^()[^@]*:.*@");
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
     private final List<Problem> problems = new ArrayList<>();
+    private final Set<String> refusedKeys = new HashSet<>();
     private final List<Notice> notices = new ArrayList<>();
 
     private final boolean toleratesMistakes;
@@ -50,7 +56,7 @@ public final class ValidationReport {
     /** Refuses a value that could be used, but that cannot be what the user meant. */
     public void mistake(String key, String allowed) {
         if (toleratesMistakes) {
-            warn(new Problem(key, null, allowed).toString());
+            warn(DisplayKeys.shorten(key) + " " + allowed);
         } else {
             refuse(key, allowed);
         }
@@ -62,11 +68,20 @@ public final class ValidationReport {
 
     public void refuse(String key, @Nullable Object value, String allowed) {
         if (value == null) {
-            problems.add(new Problem(key, null, allowed));
+            add(new Problem(key, null, allowed));
             return;
         }
         String text = key.endsWith(".path") ? SecretText.maskedPath(value.toString()) : value.toString();
-        problems.add(new Problem(key, shown(text), allowed));
+        add(new Problem(key, shown(text), allowed));
+    }
+
+    private void add(Problem problem) {
+        refusedKeys.add(problem.key());
+        if (problems.size() < MAX_PROBLEMS) {
+            problems.add(problem);
+        } else if (problems.size() == MAX_PROBLEMS) {
+            problems.add(new Problem("configuration", null, "has further problems; fix these first"));
+        }
     }
 
     /** Adds a notice, which does not make the configuration invalid. */
@@ -84,12 +99,13 @@ public final class ValidationReport {
 
     /** Whether a problem was recorded for exactly this key. */
     public boolean concern(String key) {
-        return problems.stream().anyMatch(problem -> problem.key().equals(key));
+        return refusedKeys.contains(key);
     }
 
-    /** Whether this key already has a warning, which a second one would only restate. */
+    /** Whether this key already has a finding, which a further warning would only restate. */
     public boolean warnsOf(String key) {
-        return notices.stream().anyMatch(notice -> notice.text().startsWith(DisplayKeys.shorten(key) + " "));
+        return concern(key)
+                || notices.stream().anyMatch(notice -> notice.text().startsWith(DisplayKeys.shorten(key) + " "));
     }
 
     public void throwIfAny() {

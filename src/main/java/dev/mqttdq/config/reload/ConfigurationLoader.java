@@ -20,6 +20,7 @@ import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.source.StartupProperties;
 import dev.mqttdq.config.validation.ConfigurationRules;
+import dev.mqttdq.config.validation.FilterMistakes;
 import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.value.VariableReference;
 import java.io.File;
@@ -55,6 +56,7 @@ public final class ConfigurationLoader {
     private final LastKnownVariables variables;
     private final Optional<ConfigFile> configFile;
     private final Optional<ConfigMapVersions> versions;
+    private final boolean isService;
     private final Path dataDir;
     private final String nodeName;
     private final SiteIdentity site;
@@ -79,6 +81,7 @@ public final class ConfigurationLoader {
     private ConfigurationLoader(
             ConfigurableEnvironment environment, Function<String, @Nullable String> variables, boolean isService) {
         this.environment = environment;
+        this.isService = isService;
         this.configMaps = new ConfigMaps(environment);
         this.variables = new LastKnownVariables(variables);
         this.properties = ServiceProperties.of(environment);
@@ -251,6 +254,9 @@ public final class ConfigurationLoader {
                         List.of()));
         ConfigurationRules.check(configuration, findings);
         LikelyMistakes.warn(configuration, findings);
+        if (isService) {
+            FilterMistakes.refuseUnsetExclusions(configuration, findings);
+        }
 
         findings.throwIfAny();
         return configuration.with(findings.notices());

@@ -31,7 +31,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param username User name for authentication. Leave empty for anonymous access.
  * @param password Password for authentication. Only MQTT 5 allows one without a user name.
  * @param access Transport, proxy and credential files.
- * @param profile Profile of a cloud provider or of EMQX. Messages that exceed its limits are paced, adapted or
+ * @param chosenProfile Profile of a cloud provider or of EMQX; {@code none} turns off that of a known host.
+ *     Messages that exceed its limits are paced, adapted or
  *     dead-lettered before sending.
  * @param profileLimits Overrides for single limits of the profile.
  * @param connectTimeout Timeout in seconds for a connection attempt, up to CONNACK.
@@ -69,7 +70,7 @@ public record BrokerSettings(
         @DefaultValue("") Secret password,
         SslSettings ssl,
         @Name("") AccessSettings access,
-        @Nullable Profile profile,
+        @Name("profile") @Nullable Profile chosenProfile,
         ProfileOverrides profileLimits,
 
         @Name("connect_timeout_s") @DefaultValue("30") @Min(1)
@@ -113,6 +114,7 @@ public record BrokerSettings(
     public BrokerSettings {
         broker = broker.withPort(ssl, access);
         connections = link.clientid() == null ? connections : 1;
+        Profile profile = chosenProfile == Profile.NONE ? null : chosenProfile;
         if (profile != null) {
             subscribeQos = subscribeQos.atMost(profileLimits.limitsOf(profile).qos());
             protocol = profile.isBeforeV5() ? SourceProtocol.V4 : protocol;
@@ -125,6 +127,11 @@ public record BrokerSettings(
     /** Shorter for shared subscriptions, because mosquitto keeps giving messages to a member that never returns. */
     public static Duration defaultSessionExpiry(boolean shared) {
         return Duration.ofDays(shared ? 1 : 14);
+    }
+
+    /** The profile that applies; null for none. */
+    public @Nullable Profile profile() {
+        return chosenProfile == Profile.NONE ? null : chosenProfile;
     }
 
     public boolean isListener() {
@@ -167,7 +174,7 @@ public record BrokerSettings(
     /** The ALPN protocol to request in the TLS handshake; null if there is none. */
     public @Nullable String alpn() {
         // Without ALPN, AWS expects HTTP on this port.
-        boolean isMqttAtHttps = profile == Profile.AWS_IOT_CORE && broker.port() == 443 && !access.isWebSocket();
+        boolean isMqttAtHttps = chosenProfile == Profile.AWS_IOT_CORE && broker.port() == 443 && !access.isWebSocket();
         return ssl.alpn() == null && isMqttAtHttps ? "x-amzn-mqtt-ca" : ssl.alpn();
     }
 
@@ -206,11 +213,13 @@ public record BrokerSettings(
 
     /** The limits of the profile with their overrides; null without a profile. */
     public Profile.@Nullable Limits limits() {
+        Profile profile = profile();
         return profile == null ? null : profileLimits.limitsOf(profile);
     }
 
     /** The maximum retained messages per second that all bridges publish to this broker; 0 for no limit. */
     public int maxRetainedRate() {
+        Profile profile = profile();
         return profile == null ? 0 : profileLimits.retainedRateOf(profile);
     }
 
@@ -258,6 +267,14 @@ public record BrokerSettings(
             @Quiet @DefaultValue("true") boolean requireSiteTags) {
 
         public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true, true);
+    }
+
+    /** Whether there is a password, and it leaves this machine. */
+    public boolean sendsPasswordOverNetwork() {
+        boolean isSet = !password.isEmpty()
+                && VariableReference.nameIn(password.value()).isEmpty();
+        boolean crossesNetwork = access.proxy() != null || !servers().stream().allMatch(ServerAddress::isThisMachine);
+        return (isSet || access.passwordFile() != null) && crossesNetwork;
     }
 
     /** The server followed by its fallbacks. */

@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
+import dev.mqttdq.config.value.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -44,6 +45,10 @@ public record ConfigFile(Path path) {
 
     /** The whole file, in UTF-8. */
     public String read() {
+        if (isTooLarge()) {
+            throw new InvalidConfigurationException(
+                    List.of(new Problem(name(), null, InputLimits.tooLarge(MemoryBudget.OF_PROCESS))));
+        }
         try {
             return RegularFile.text(path);
         } catch (NoSuchFileException e) {
@@ -57,11 +62,18 @@ public record ConfigFile(Path path) {
 
     /** A short hash of the content that reveals nothing about it. The file may be missing. */
     public String fingerprint() {
+        if (isTooLarge()) {
+            return "large-" + path.toFile().length();
+        }
         try {
             return fingerprint(RegularFile.read(path));
         } catch (IOException e) {
             return e.getClass().getSimpleName();
         }
+    }
+
+    private boolean isTooLarge() {
+        return path.toFile().length() > InputLimits.maxBytes(MemoryBudget.OF_PROCESS);
     }
 
     static String fingerprint(byte[] content) {

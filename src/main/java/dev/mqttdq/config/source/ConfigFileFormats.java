@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.ParsedFile;
+import dev.mqttdq.config.value.MemoryBudget;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,6 +59,7 @@ public final class ConfigFileFormats {
      */
     public static Map<String, Object> parse(String fileName, String text) {
         try {
+            InputLimits.problem(text, MemoryBudget.OF_PROCESS).ifPresent(ConfigFileFormats::refuse);
             ForeignFormats.inLines(text).ifPresent(ConfigFileFormats::refuse);
             Map<String, Object> tree =
                     isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
@@ -106,7 +108,7 @@ public final class ConfigFileFormats {
         LoaderOptions options = new LoaderOptions();
         options.setAllowDuplicateKeys(false);
         try {
-            YamlKeys keys = new YamlKeys(options);
+            YamlKeys keys = new YamlKeys(options, text);
             Object document = new Yaml(keys).load(text);
             if (document != null && !(document instanceof Map<?, ?>)) {
                 throw new ConfigSyntaxException("must be a map at the top level");
@@ -115,7 +117,7 @@ public final class ConfigFileFormats {
             if (document instanceof Map<?, ?> map) {
                 map.forEach((key, value) -> tree.put(String.valueOf(key), value));
             }
-            return new ParsedFile(tree, keys.warnings(), KeyLines.inYaml(text));
+            return new ParsedFile(tree, keys.warnings(), keys.mistakes(), KeyLines.inYaml(text));
         } catch (YAMLException e) {
             throw new ConfigSyntaxException(describe(e) + noBreakSpaceIn(text));
         }

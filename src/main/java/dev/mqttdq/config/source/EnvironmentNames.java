@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
 import dev.mqttdq.message.Printable;
@@ -30,7 +31,7 @@ import org.springframework.core.env.EnumerablePropertySource;
  * {@code MQTT_DQ_BRIDGES_TO_CLOUD_POOL_SIZE} means {@code pool_size} of the bridge {@code to-cloud}, if that bridge
  * exists.
  *
- * <p>A variable that matches no setting is only a warning, because others also write to the environment.
+ * <p>A variable that resembles no setting is only a warning, because others also write to the environment.
  */
 public final class EnvironmentNames {
 
@@ -38,6 +39,8 @@ public final class EnvironmentNames {
     private static final Pattern REFERABLE = Pattern.compile("(?i)EMQX_?DQ_(.+)");
     private static final Pattern QUOTED_KEY = Pattern.compile("'(?:mqtt-dq\\.)?([\\w.<>-]+)'");
     private static final Pattern OURS = Pattern.compile("MQTT_?DQ_(.+)");
+
+    private static final Pattern OF_SECTION = Pattern.compile("(bridges|remotes|local|queues|listener)_.*");
 
     /** The variables that the service itself, the launcher and the commands read. */
     private static final List<String> READ_ELSEWHERE = Stream.concat(
@@ -112,9 +115,9 @@ public final class EnvironmentNames {
         return name.toLowerCase(Locale.ROOT).replaceAll("[.-]", "_");
     }
 
-    /** A warning for each of these variables that has our prefix and is ignored. It shows no value. */
-    public List<String> warnings(Collection<String> variables, Function<String, @Nullable Object> values) {
-        List<String> warnings = new ArrayList<>();
+    /** Reports each of these variables that has our prefix and is ignored. It shows no value. */
+    public void check(
+            Collection<String> variables, Function<String, @Nullable Object> values, ValidationReport findings) {
         Set<String> used = paths(variables).keySet();
         for (String variable : new TreeSet<>(variables)) {
             Matcher ours = OURS.matcher(variable.toUpperCase(Locale.ROOT));
@@ -129,12 +132,17 @@ public final class EnvironmentNames {
                     !OURS.matcher(variable).matches() && path(words).isPresent();
             if (READ_ELSEWHERE.stream().map(NearestName::uniform).noneMatch(NearestName.uniform(words)::equals)
                     && !used.contains(variable)) {
-                warnings.add(
-                        "the environment variable " + Printable.of(variable) + " matches no setting and is ignored; "
-                                + (isLowerCase ? "write it in capitals" : advice(words, value, variables)));
+                String key = "the environment variable " + Printable.of(variable);
+                String advice = isLowerCase ? "write it in capitals" : advice(words, value, variables);
+                if (isLowerCase
+                        || advice.startsWith("the nearest")
+                        || OF_SECTION.matcher(words).matches()) {
+                    findings.mistake(key, "matches no setting; " + advice);
+                } else {
+                    findings.warn(key + " matches no setting and is ignored; " + advice);
+                }
             }
         }
-        return warnings;
     }
 
     private String advice(String words, @Nullable Object value, Collection<String> variables) {

@@ -63,8 +63,8 @@ public final class HoconFormat {
             Substitutions.check(parsed);
             Config resolved = parsed.resolve(ConfigResolveOptions.noSystem());
             Map<String, Object> tree = resolved.root().unwrapped();
-            return new ParsedFile(
-                    tree, HoconWarnings.find(text, tree.keySet()), path -> KeyLines.inHocon(resolved, path));
+            HoconWarnings found = new HoconWarnings(text, tree.keySet());
+            return new ParsedFile(tree, found.warnings(), found.mistakes(), path -> KeyLines.inHocon(resolved, path));
         } catch (ConfigException.UnresolvedSubstitution e) {
             throw new ConfigSyntaxException(
                     line(e) + "must not contain an unresolved ${...} substitution; " + advice(e));
@@ -75,7 +75,7 @@ public final class HoconFormat {
                         + "must be valid HOCON: a backslash starts an escape; write / or \\\\ inside double quotes");
             }
             throw new ConfigSyntaxException(line(e) + "must be valid HOCON: a comma or a new line between settings,"
-                    + " and quotes around values with any of : / # $ { } [ ] + , =");
+                    + " and quotes around passwords and around values with any of : / # $ { } [ ] + , = ! ? @ * & ^ `");
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.config.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,22 +20,48 @@ final class HoconWarnings {
 
     private static final Pattern HIDDEN_LINE = Pattern.compile("[\\r\\u0085\\u2028\\u2029][ \\t]*+\\S");
 
-    private HoconWarnings() {}
+    /** Two quoted strings with only spaces between them, which HOCON joins into one. */
+    private static final Pattern JOINED = Pattern.compile("[ \\t]*+\"");
 
-    static List<String> find(String text, Set<String> topLevelKeys) {
-        List<String> warnings = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+    private final List<Problem> mistakes = new ArrayList<>();
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    List<Problem> mistakes() {
+        return mistakes;
+    }
+
+    /** A password that is cut off fails at the broker, or is weaker than its author thinks. */
+    private void report(String key, long line, String problem) {
+        if (key.matches("(?i)(.*\\.)?(password|secret)")) {
+            mistakes.add(new Problem(key + " on line " + line, null, problem));
+        } else {
+            warnings.add(key + " on line " + line + " " + problem);
+        }
+    }
+
+    HoconWarnings(String text, Set<String> topLevelKeys) {
         String key = "value";
-        for (Matcher token = TOKEN.matcher(text); warnings.size() < MAX_WARNINGS && token.find(); ) {
+        for (Matcher token = TOKEN.matcher(text); warnings.size() + mistakes.size() < MAX_WARNINGS && token.find(); ) {
             String optional = token.group("optional");
             if (token.group("assigned") != null) {
                 key = token.group("word");
             } else if (token.group("comment") != null && touchesValue(text, token.start())) {
-                warnings.add(String.format(
-                        Locale.ROOT,
-                        "%s on line %d is cut off by '%s', which starts a comment; quote the value, or put a space before the comment",
+                report(
                         key,
                         line(text, token.start()),
-                        token.group().startsWith("#") ? "#" : "//"));
+                        "is cut off by '" + (token.group().startsWith("#") ? "#" : "//")
+                                + "', which starts a comment; quote the value, or put a space before the comment");
+            } else if (key.matches("(?i).*topics?")
+                    && token.group().startsWith("\"")
+                    && JOINED.matcher(text).region(token.end(), text.length()).lookingAt()) {
+                mistakes.add(new Problem(
+                        key + " on line " + line(text, token.start()),
+                        null,
+                        "joins two quoted texts into one; put a comma between them"));
             } else if (token.group("comment") != null
                     && HIDDEN_LINE.matcher(token.group()).find()) {
                 warnings.add(String.format(
@@ -42,17 +69,14 @@ final class HoconWarnings {
                         "the comment on line %d continues past a line end other than LF, and hides the text after it; save the file with LF or CRLF line ends",
                         line(text, token.start())));
             } else if (optional != null && !topLevelKeys.contains(optional)) {
-                warnings.add(String.format(
-                        Locale.ROOT,
-                        "%s on line %d: ${?%s} does not read the environment; write \"${EMQXDQ_%s}\" with the quotes",
+                report(
                         key,
                         line(text, token.start()),
-                        optional,
-                        optional.replaceFirst("^EMQXDQ_", "")));
+                        "has ${?%s}, which does not read the environment; write \"${EMQXDQ_%s}\" with the quotes"
+                                .formatted(optional, optional.replaceFirst("^EMQXDQ_", "")));
             }
         }
         warnings.addAll(HoconAssignments.warnings(text));
-        return warnings;
     }
 
     private static boolean touchesValue(String text, int position) {

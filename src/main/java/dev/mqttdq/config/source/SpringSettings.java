@@ -64,7 +64,7 @@ public final class SpringSettings {
             if (sources.get(i) instanceof SystemEnvironmentPropertySource variables) {
                 merged = SettingsTree.merged(merged, SettingsTree.of(Settings.ALL, names.read(variables), findings));
                 List<String> all = List.of(variables.getPropertyNames());
-                names.warnings(all, variables::getProperty).forEach(findings::warn);
+                names.check(all, variables::getProperty, findings);
                 new EnvironmentNames(layers.stream().reduce(merged, SettingsTree::merged))
                         .unreferenced(all)
                         .forEach(findings::warn);

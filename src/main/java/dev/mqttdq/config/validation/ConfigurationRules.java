@@ -12,13 +12,11 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.NotifySettings;
-import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.SitePlaceholders;
-import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicPrefix;
@@ -233,25 +231,23 @@ public final class ConfigurationRules {
         if (source.isListener()) {
             return;
         }
-        if (!source.isLocal() && source.link().clientid() == null && source.hasCommonClientIdPrefix()) {
-            checkCommonPrefix(bridge, path);
+        if (bridge.site() == null || !configuration.cluster().enabled()) {
+            checkCommonPrefix(source);
         }
         checkReceiving(source);
     }
 
     /** Several instances share no site ID, so their default prefix is the same at every site. */
-    private void checkCommonPrefix(BridgeSettings bridge, String path) {
-        String key = bridge.source().key() + ".clientid_prefix";
-        if (configuration.cluster().enabled()) {
-            if (bridge.site() == null) {
-                findings.warn(key
-                        + " is the default: sites with the same prefix and cluster.share_group split the messages of "
-                        + path + " between them; give each site its own prefix");
-            }
-        } else if (configuration.engine().isShared()) {
-            findings.warn(
-                    key
-                            + " is the same at every site, because Kafka instances share no site ID; give each site its own prefix");
+    private void checkCommonPrefix(BrokerSettings source) {
+        String key = source.key() + ".clientid_prefix";
+        boolean usesPrefix = !source.isLocal() && source.link().clientid() == null;
+        if (usesPrefix
+                && source.hasCommonClientIdPrefix()
+                && configuration.implied().contains(key)
+                && !findings.warnsOf(key)) {
+            findings.mistake(
+                    key,
+                    "is required to subscribe there in a cluster or with Kafka: sites with the same prefix take each other's messages. Give each site its own");
         }
     }
 
@@ -407,12 +403,9 @@ public final class ConfigurationRules {
         if (access.passwordFile() != null && !broker.password().isEmpty()) {
             findings.refuse(path + ".password_file", "must not be set together with password");
         }
-        String password = broker.password().value();
-        boolean hasPassword = access.passwordFile() != null
-                || !password.isEmpty() && VariableReference.nameIn(password).isEmpty();
-        boolean crossesNetwork =
-                access.proxy() != null || !broker.servers().stream().allMatch(ServerAddress::isThisMachine);
-        if (!ssl.enable() && hasPassword && crossesNetwork) {
+        // LikelyMistakes refuses a password for a remote unless ssl.enable is written.
+        boolean isDecided = broker.isLocal() || !configuration.implied().contains(path + ".ssl.enable");
+        if (!ssl.enable() && isDecided && broker.sendsPasswordOverNetwork()) {
             findings.warn(path
                     + ".password is sent in plain text, because ssl.enable is false: anyone on the network path can"
                     + " read it");
@@ -570,8 +563,13 @@ public final class ConfigurationRules {
             }
             Optional.ofNullable(configuration.broker(queue.sourceName()))
                     .filter(source -> !source.isLocal())
-                    .ifPresent(this::checkReceiving);
-            LikelyMistakes.ofQueue(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
+                    .ifPresent(source -> {
+                        checkReceiving(source);
+                        if (configuration.cluster().enabled()) {
+                            checkCommonPrefix(source);
+                        }
+                    });
+            LikelyMistakes.ofSettings(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
         });
     }
 

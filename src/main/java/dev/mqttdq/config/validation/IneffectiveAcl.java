@@ -10,7 +10,6 @@ import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
@@ -105,7 +104,7 @@ final class IneffectiveAcl {
     private static void warnOfRule(Listener listener, List<Rule> rules, int index, ValidationReport findings) {
         Rule rule = rules.get(index);
         String key = RULES + "[" + index + "]";
-        LikelyMistakes.warnOfFilters(
+        FilterMistakes.check(
                 key + ".topics",
                 listener.rules().get(index).topics().stream()
                         .map(TopicFilter::new)
@@ -124,8 +123,9 @@ final class IneffectiveAcl {
         // The binder has warned of the variable of a rule that selects nobody.
         if (!rule.selectsNobody()) {
             unmatchable(listener, rule)
-                    .or(() -> shadowed(rules, index))
-                    .ifPresent(warning -> findings.warn(key + " " + warning));
+                    .ifPresentOrElse(
+                            warning -> findings.warn(key + " " + warning),
+                            () -> checkOrder(rules, index, key, findings));
         }
     }
 
@@ -172,30 +172,26 @@ final class IneffectiveAcl {
         return selector != null && PATTERN.matcher(selector).find();
     }
 
-    /** How an earlier rule with the opposite effect defeats this one. */
-    private static Optional<String> shadowed(List<Rule> rules, int index) {
+    /** Reports an earlier rule with the opposite effect that defeats this one. */
+    private static void checkOrder(List<Rule> rules, int index, String key, ValidationReport findings) {
         Rule rule = rules.get(index);
+        boolean protects = !rule.allow() && !isFinalCatchAll(rules, index);
         OptionalInt covering = IntStream.range(0, index)
                 .filter(earlier -> rules.get(earlier).allow() != rule.allow() && covers(rules.get(earlier), rule))
                 .findFirst();
         if (covering.isPresent()) {
-            return Optional.of(String.format(
-                    Locale.ROOT,
-                    "has no effect, because %s[%d] matches first; put it before that rule",
-                    RULES,
-                    covering.getAsInt()));
+            String problem = "has no effect, because " + RULES + "[" + covering.getAsInt()
+                    + "] matches first; put it before that rule";
+            if (protects) {
+                findings.mistake(key, problem);
+            } else {
+                findings.warn(key + " " + problem);
+            }
+        } else if (protects) {
+            DefeatedDenyRules.defeating(rules, index)
+                    .ifPresent(earlier -> findings.warn(key + " does not deny all of its topics, because " + RULES + "["
+                            + earlier + "] matches first and allows some; put it before that rule"));
         }
-        if (rule.allow() || isFinalCatchAll(rules, index)) {
-            return Optional.empty();
-        }
-        return DefeatedDenyRules.defeating(rules, index).stream()
-                .mapToObj(earlier -> String.format(
-                        Locale.ROOT,
-                        "does not deny all of its topics, because %s[%d] matches first and allows some;"
-                                + " put it before that rule",
-                        RULES,
-                        earlier))
-                .findFirst();
     }
 
     /** Such a rule only spells out the default, so the earlier rules are meant as its exceptions. */

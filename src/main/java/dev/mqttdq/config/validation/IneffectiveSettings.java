@@ -9,10 +9,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
-import dev.mqttdq.message.FilterLevels;
-import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -142,7 +139,6 @@ final class IneffectiveSettings {
             String path = "bridges." + bridge.name() + ".";
             check.apply(OF_BRIDGE, BRIDGE, bridge, path);
             check.apply(amongOthers(configuration), BRIDGE, bridge, path);
-            check.checkExclusions(configuration, bridge, path);
             // This setting is resolved against the data directory, so it never equals its default.
             if (configuration.engine().isShared() && !bridge.queue().baseDir().endsWith(DEFAULT_BASE_DIR)) {
                 findings.warn(path + "queue.base_dir has no effect without engine.type = disk");
@@ -177,33 +173,6 @@ final class IneffectiveSettings {
                                 > 1,
                         "another bridge to the same remote"),
                 new Rule<>("queue\\.seg_bytes", any -> !all.engine().isShared(), "engine.type = disk"));
-    }
-
-    private void checkExclusions(Configuration configuration, BridgeSettings bridge, String path) {
-        // An unpacked message has more levels than its batch.
-        List<String> received = bridge.filterTopic().all().stream()
-                .map(filter -> filter.delivered().value())
-                .map(filter -> bridge.unbatch() && !filter.endsWith("#") ? filter + "/#" : filter)
-                .toList();
-        String key = path + "exclude_topic";
-        if (findings.warnsOf(key)) {
-            return;
-        }
-        for (TopicFilter excluded : bridge.excluded().all()) {
-            FilterLevels levels = new FilterLevels(excluded.value());
-            String shown = Printable.of(configuration.shown(key, excluded.value()));
-            if (received.stream().map(FilterLevels::new).noneMatch(levels::overlaps)) {
-                String first = configuration.shown(path + "filter_topic", received.get(0));
-                findings.warn(key + " has no effect: no topic of filter_topic matches " + shown
-                        + "; write the whole topic at the source"
-                        + (first.endsWith("/#") && !shown.startsWith("/")
-                                ? ", as in " + Printable.of(first).replace("#", shown)
-                                : ""));
-            } else if (received.stream().map(FilterLevels::new).anyMatch(levels::covers)) {
-                findings.warn(path + "filter_topic has a filter without effect, because exclude_topic " + shown
-                        + " covers all of it");
-            }
-        }
     }
 
     /** None for an exact client ID, which has both roles, and for a broker that has no bridge yet. */
@@ -271,7 +240,9 @@ final class IneffectiveSettings {
         if (implied.contains(path + setting.key())) {
             return false;
         }
-        return setting.differsFromDefault(record) || (record instanceof BridgeSettings && setting.hasDerivedDefault());
+        boolean followsRemote =
+                setting.component().getDeclaringRecord() == BridgeSettings.class && setting.hasDerivedDefault();
+        return followsRemote || setting.differsFromDefault(record);
     }
 
     private <R> void apply(List<Rule<R>> rules, Settings<R> settings, R record, String path) {

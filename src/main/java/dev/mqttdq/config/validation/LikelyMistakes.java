@@ -2,12 +2,12 @@ package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
-import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.VariableReference;
@@ -15,14 +15,12 @@ import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** Warns of valid combinations of settings that rarely do what was intended. */
+/** Refuses the settings that cannot be what was intended, and warns of those that rarely are. */
 public final class LikelyMistakes {
 
     private static final Set<Integer> TLS_PORTS = Set.of(443, 8883);
-    private static final String PADDED = " starts or ends with a space, which is part of the topic; remove it";
-    private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
-    private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
     /** Text that ends with a separator, as in {@code site-${topic}}, is meant to join a level. */
     private static final Pattern JOINED_TO_TOPIC = Pattern.compile("[\\p{L}\\p{N}]\\$\\{topic(\\.\\d+\\.\\.)?}");
 
@@ -30,24 +28,26 @@ public final class LikelyMistakes {
 
     public static void warn(Configuration configuration, ValidationReport findings) {
 
-        for (BrokerSettings broker : configuration.brokers()) {
-            SslSettings ssl = broker.ssl();
-            if (!ssl.enable() && ssl.hasDetails()) {
-                findings.warn(
-                        broker.key()
-                                + ".ssl.enable is false, so the other ssl settings are ignored and the connection is not encrypted");
-            } else if (!ssl.enable() && TLS_PORTS.contains(broker.broker().port())) {
-                findings.warn(broker.key()
-                        + ".server has a port that normally uses TLS, but ssl.enable is false; set ssl.enable = true");
-            }
-        }
+        configuration.brokers().forEach(broker -> checkTls(configuration, broker, findings));
         for (BridgeSettings bridge : configuration.bridges().values()) {
             String path = "bridges." + bridge.name();
-            warnOfFilters(path + ".filter_topic", bridge.filterTopic().all(), findings);
-            warnOfFilters(path + ".exclude_topic", bridge.excluded().all(), findings);
+            FilterMistakes.check(path + ".filter_topic", bridge.filterTopic().all(), findings);
+            FilterMistakes.checkExclusions(configuration, bridge, findings);
+            if (bridge.batch().isEnabled() && configuration.implied().contains(path + ".batch.receipts")) {
+                findings.mistake(
+                        path + ".batch.receipts",
+                        "is required with batch.topic. Write true if mqtt-dq unpacks the batches. With false, a batch that the broker loses is not sent again");
+            }
             warnOfRemoteTopic(path + ".remote_topic", bridge, findings);
             warnOfOldProtocol(configuration, bridge, findings);
         }
+        configuration
+                .queues()
+                .declared()
+                .forEach((name, queue) -> FilterMistakes.check(
+                        SettingsTree.item("queues.declare", name) + ".topic_filter",
+                        List.of(queue.topicFilter()),
+                        findings));
         String address = configuration.queues().listener().address();
         if (address != null && address.matches("([^:]*|\\[.*]):\\d+")) {
             findings.warn("listener.address has a port, so the listener cannot open; move it to listener.port");
@@ -57,11 +57,39 @@ public final class LikelyMistakes {
         GroupMistakes.warn(configuration, findings);
     }
 
-    /** The warnings about a queue, wherever it is defined. Each starts with a key of the queue. */
+    /** A URL counts as a written {@code ssl.enable}. */
+    private static void checkTls(Configuration configuration, BrokerSettings broker, ValidationReport findings) {
+        String key = broker.key() + ".ssl.enable";
+        if (!configuration.implied().contains(key)) {
+            return;
+        }
+        String sign = null;
+        if (broker.ssl().hasDetails() || !configuration.implied().contains(broker.key() + ".ssl.verify")) {
+            sign = "other ssl settings";
+        } else if (TLS_PORTS.contains(broker.broker().port())) {
+            sign = "port " + broker.broker().port();
+        } else if (!broker.isLocal() && broker.sendsPasswordOverNetwork()) {
+            sign = "a password";
+        }
+        if (sign != null) {
+            findings.mistake(
+                    key,
+                    "is required with " + sign + ". Write true to use TLS, or false to send everything in plain text");
+        }
+    }
+
+    /** The warnings about a queue that is created at runtime. Each starts with a key of the queue. */
     public static List<String> ofQueue(MessageQueueSettings queue, MessageQueuesSettings configured) {
+        ValidationReport findings = ValidationReport.toleratingMistakes();
+        FilterMistakes.check("topic_filter", List.of(queue.topicFilter()), findings);
+        return Stream.concat(findings.notices().stream().map(Notice::text), ofSettings(queue, configured).stream())
+                .toList();
+    }
+
+    /** The same apart from its filter, which a declared queue shares with the bridges. */
+    static List<String> ofSettings(MessageQueueSettings queue, MessageQueuesSettings configured) {
         ValidationReport findings = new ValidationReport();
         configured.warnings(queue).forEach(findings::warn);
-        warnOfFilters("topic_filter", List.of(queue.topicFilter()), findings);
         IneffectiveSettings.warn(queue, findings);
         GroupMistakes.warnOfLevels(queue, findings);
         GroupMistakes.warnOfOwnMessages(queue, configured.listener().rules(), findings);
@@ -82,50 +110,10 @@ public final class LikelyMistakes {
         return ofQueue(template, configured).stream().map(path::concat).toList();
     }
 
-    static void warnOfFilters(String key, List<TopicFilter> filters, ValidationReport findings) {
-        List<String> values = filters.stream().map(TopicFilter::value).toList();
-        if (values.stream().anyMatch(filter -> filter.contains("*") || filter.endsWith("/>"))) {
-            findings.warn(
-                    key
-                            + " has a '*' or '>', which is not an MQTT wildcard; use + for one level, or # for all remaining levels");
-        }
-        if (values.stream().anyMatch(filter -> filter.startsWith("!"))) {
-            String remedy = key.equals("topic_filter")
-                    ? "a queue has no exclusions"
-                    : "list such topics in exclude_topic, without the '!'";
-            findings.warn(key + " starts with '!', which is part of the topic and excludes nothing; " + remedy);
-        }
-        if (values.stream().anyMatch(LikelyMistakes::isCommaList)) {
-            findings.warn(key + " has a comma, which is part of the topic and does not separate filters"
-                    + (!key.equals("topic_filter")
-                            ? "; write a list, such as [\"a/1\", \"a/2\"]"
-                            : "; a queue has one filter"));
-        }
-        // An unquoted # also leaves a slash at the end, and has its own warning.
-        if (values.stream().anyMatch(filter -> filter.endsWith("/")) && !findings.warnsOf(key)) {
-            findings.warn(key + " ends with an empty level, so it matches only topics that end with a slash; remove the"
-                    + " slash, or add # for all levels below");
-        }
-        if (values.stream().anyMatch(LikelyMistakes::isPadded)) {
-            findings.warn(key + PADDED);
-        }
-    }
-
-    /**
-     * A comma can be meant, as in coordinates. It is suspect before a space, or if both of its sides look like topics.
-     */
-    private static boolean isCommaList(String filter) {
-        return filter.contains(", ") || COMMA_BETWEEN_TOPICS.matcher(filter).find();
-    }
-
-    private static boolean isPadded(String topic) {
-        return EDGE_SPACE.matcher(topic).find();
-    }
-
     private static void warnOfRemoteTopic(String key, BridgeSettings bridge, ValidationReport findings) {
         String topic = bridge.remoteTopic().value();
-        if (isPadded(topic)) {
-            findings.warn(key + PADDED);
+        if (FilterMistakes.isPadded(topic)) {
+            findings.warn(key + FilterMistakes.PADDED);
         }
         if (JOINED_TO_TOPIC.matcher(topic).find()) {
             findings.warn(key + " has text directly before the topic, so both form one level; a / may be missing, as in"

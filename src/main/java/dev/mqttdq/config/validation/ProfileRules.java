@@ -24,8 +24,9 @@ final class ProfileRules {
                 findings.refuse(path + ".profile_limits", "requires a profile");
             }
             Profile.of(broker.broker().host())
+                    .filter(known -> broker.chosenProfile() == null)
                     .ifPresent(known -> findings.warn(path + ".server looks like " + known + ": set profile = " + known
-                            + " to apply its limits"));
+                            + " to apply its limits, or profile = none"));
         } else if (profile.isHosted() && !broker.ssl().enable()) {
             findings.warn(path + ".ssl.enable is false: " + profile + " requires TLS");
         }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 @SuppressWarnings("ImmutableEnumChecker") // Limits are numbers.
 public enum Profile {
     AWS_IOT_CORE(
-            ".*\\.iot\\.[a-z0-9-]+\\.amazonaws\\.com(\\.cn)?",
+            ".*\\.iot(-fips)?\\.[a-z0-9-]+\\.amazonaws\\.com(\\.cn)?",
             new Limits(Qos.AT_LEAST_ONCE, true, true, 128 << 10, 256, 8, 1_200, 100, 65_535, 100),
             ".*"),
     AZURE_EVENT_GRID(
@@ -23,22 +23,27 @@ public enum Profile {
             new Limits(Qos.AT_LEAST_ONCE, true, true, 1 << 20, 256, 15, 1_160, 1_000, 65_535, 1_000),
             ".*"),
     AZURE_IOT_HUB(
-            ".*\\.azure-devices\\.(net|cn)",
-            new Limits(Qos.AT_LEAST_ONCE, true, true, 256 << 10, 65_535, 65_535, 1_177, 65_535, 65_535, 0),
+            ".*\\.azure-devices\\.(net|cn|us)",
+            new Limits(Qos.AT_LEAST_ONCE, true, true, 256 << 10, 65_535, 65_535, 1_177, 65_535, 65_535, 100),
             "devices/[^/]+/(modules/[^/]+/)?messages/events/.*|\\$iothub/.*"),
     HIVEMQ_CLOUD(
             ".*\\.hivemq\\.cloud",
             new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 65_535, 0),
             ".*"),
     EMQX_CLOUD(
-            ".*\\.(emqxsl\\.com|emqx\\.cloud|emqxcloud\\.com)",
+            ".*\\.(emqxsl\\.(com|cn)|emqx\\.cloud|emqxcloud\\.com)",
             new Limits(Qos.EXACTLY_ONCE, true, true, 1 << 20, 65_535, 65_535, 65_535, 65_535, 100, 0),
             ".*"),
     /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
     EMQX(
             "(?!)",
             new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 100, 0),
-            ".*");
+            ".*"),
+    /** Only written in a configuration, to turn off the profile of a known host. */
+    NONE("(?!)", EMQX.limits, ".*");
+
+    /** The messages per second that a client of EMQX Cloud Serverless may publish. */
+    public static final int EMQX_SERVERLESS_RATE = 10;
 
     /** The part of a topic that AWS does not count: the name of the rule that receives the message. */
     private static final Pattern RULE = Pattern.compile("^\\$aws/rules/[^/]+/");
@@ -48,7 +53,7 @@ public enum Profile {
     private final Pattern topics;
 
     Profile(String hosts, Limits limits, String topics) {
-        this.hosts = Pattern.compile(hosts);
+        this.hosts = Pattern.compile(hosts, Pattern.CASE_INSENSITIVE);
         this.limits = limits;
         this.topics = Pattern.compile(topics, Pattern.DOTALL);
     }
@@ -155,6 +160,10 @@ public enum Profile {
 
     public boolean isEmqx() {
         return this == EMQX || this == EMQX_CLOUD;
+    }
+
+    public static boolean isEmqxServerless(String host) {
+        return host.matches("(?i).*\\.emqxsl\\.(com|cn)");
     }
 
     /** The service that a host belongs to. */

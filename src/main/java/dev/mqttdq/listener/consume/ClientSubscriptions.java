@@ -26,7 +26,9 @@ import io.netty.handler.codec.mqtt.MqttReasonCodes.UnsubAck;
 import io.netty.handler.codec.mqtt.MqttSubAckMessage;
 import io.netty.handler.codec.mqtt.MqttSubAckPayload;
 import io.netty.handler.codec.mqtt.MqttTopicSubscription;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +51,9 @@ public final class ClientSubscriptions {
      * size limit.
      */
     private static final int SUBACK_BYTES = 16;
+
+    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
+    private static final Duration LAST_RETRY = Duration.ofMinutes(1);
 
     private final ConsumerConnection connection;
     private final ClientName client;
@@ -333,11 +338,36 @@ public final class ClientSubscriptions {
         if (rejection == null) {
             var unused = resolveQueue(topic).thenAccept(problem -> {
                 if (problem != null) {
-                    context.loop().execute(() -> reportRefusal(topic, problem));
+                    context.loop().execute(() -> {
+                        reportRefusal(topic, problem);
+                        retryCreation(topic, FIRST_RETRY);
+                    });
                 }
             });
         }
         return rejection;
+    }
+
+    /** Retries while the client is connected and subscribed, and its queue is missing. */
+    private void retryCreation(String topic, Duration delay) {
+        context.loop().schedule(delay, () -> {
+            if (connection.isClosed() || !subscriptions.containsKey(topic) || !isQueueMissing(topic)) {
+                return;
+            }
+            Duration next = Collections.min(List.of(delay.multipliedBy(2), LAST_RETRY));
+            var unused = resolveQueue(topic).thenAccept(problem -> {
+                if (problem != null) {
+                    context.loop().execute(() -> retryCreation(topic, next));
+                }
+            });
+        });
+    }
+
+    private boolean isQueueMissing(String topic) {
+        return QueueTopic.parse(topic)
+                .filter(queue ->
+                        context.subscriptions().settingsOf(queue.name()).isEmpty())
+                .isPresent();
     }
 
     /** All subscriptions, for {@link #restore}. */

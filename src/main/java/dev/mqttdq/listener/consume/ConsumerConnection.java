@@ -13,5 +13,7 @@ public interface ConsumerConnection extends AckTimer.Connection {
 
     void subscriptionRefused(ListenerView.LastRefusal refusal);
 
+    boolean isClosed();
+
     void disconnect(Disconnect reason);
 }

@@ -10,6 +10,7 @@ import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.LargePacketMemory;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
+import dev.mqttdq.mqtt.ProbeDrops;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.SessionMember;
@@ -58,6 +59,8 @@ public final class Network implements AutoCloseable {
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
     /** The watches by the broker's key and server. */
+    private final Map<List<String>, ProbeDrops> probeDrops = new ConcurrentHashMap<>();
+
     private final Map<List<String>, BrokerWatch> watches = new ConcurrentHashMap<>();
 
     private final List<Consumer<BrokerSettings>> outageListeners = new CopyOnWriteArrayList<>();
@@ -328,6 +331,10 @@ public final class Network implements AutoCloseable {
     public List<Warning> warnings(BrokerSettings broker) {
         BrokerWatch watch = watches.get(watchKey(broker));
         return watch == null ? List.of() : watch.warnings();
+    }
+
+    public ProbeDrops probeDrops(BrokerSettings broker) {
+        return probeDrops.computeIfAbsent(watchKey(broker), any -> new ProbeDrops());
     }
 
     /** Whether all users of the broker share one connection, because their own displaced each other. */

@@ -76,6 +76,33 @@ class MosquittoImportTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            listener 1883;use_username_as_clientid true | ''                              | one connection for each login
+            listener 1883;max_connections 3             | ''                              | needs a connection
+            clientid_prefixes plant-                    | ''                              | set local.clientid_prefix
+            max_keepalive 30                            | ''                              | set local.keepalive_s
+            persistence true                            | bridge_protocol_version mqttv31 | cannot subscribe with MQTT 3.1
+            """)
+    void warnsOfWhatWouldLockOutItsClients(String broker, String option, String warning) throws IOException {
+        assertThat(convert(broker + ";" + BRIDGE + "topic a/# in 1;" + option))
+                .containsPattern("WARNING: [^\\n]*" + warning);
+    }
+
+    @Test
+    void aPasswordWithoutTlsStaysValid() throws IOException {
+        assertThat(remote("topic a/# out 1;remote_username u;remote_password p")
+                        .ssl()
+                        .enable())
+                .isFalse();
+    }
+
+    @Test
+    void refusesMoreTopicsThanABridgeCanHave() {
+        assertThatThrownBy(() -> convert(BRIDGE + "topic a/# out 1;".repeat(10_000)))
+                .hasMessageContaining("more than 1000 topic lines");
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"topic a/# out 1", "topic a/# out 1;topic # out 1 b/ c/", "topic a/# both 1"})
     void withoutANamedVersionMqtt5IsTriedFirst(String options) throws IOException {
         assertThat(convert(BRIDGE + options))

@@ -30,6 +30,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Applies each rule about likely mistakes to every setting of its kind, so that a new setting is covered too. */
 class EverySettingTest {
 
+    private static final String DELETING =
+            ".*(max_age|keep_delivered|retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)";
+
     /** @param key the full key, with the item names of {@link #sources} */
     private record Place(String key, Setting setting) {
 
@@ -72,6 +75,8 @@ class EverySettingTest {
 
     private static ConfigurationSources sources() {
         return ConfigurationSources.valid("", "")
+                .property("mqtt-dq.local.ssl.enable", false)
+                .property("mqtt-dq.remotes.r.ssl.enable", false)
                 .property("mqtt-dq.node-name", "n")
                 .property("mqtt-dq.queues.declare.q.topic_filter", "q");
     }
@@ -108,9 +113,12 @@ class EverySettingTest {
     @Test
     void aDurationWithoutAUnitIsQuestioned() {
         assertFinding(
-                place -> place.kind() == Kind.DURATION && place.setting.type().accepts(5), 5, "read as 5 milliseconds");
-        assertFinding(
-                place -> place.key.matches(".*(max_age|keep_delivered|retention_period)"), 2_592_000, "has no unit");
+                place -> place.kind() == Kind.DURATION
+                        && place.setting.type().accepts(5)
+                        && !place.key.matches(DELETING),
+                5,
+                "read as 5 milliseconds");
+        assertFinding(place -> place.key.matches(DELETING), 2_592_000, "must have a unit");
         assertFinding(place -> place.key.endsWith("timeout_ms"), 5, "read as 5 milliseconds");
         assertFinding(
                 place -> place.key.matches(".*(timeout|keepalive)_s")
@@ -129,7 +137,7 @@ class EverySettingTest {
     void aSizeWithoutAUnitOrInBitsIsQuestioned() {
         Predicate<Place> size = place -> place.kind() == Kind.SIZE && !place.key.endsWith("_count");
 
-        assertThat(places(size))
+        assertThat(places(size.and(place -> !place.key.matches(DELETING))))
                 .allSatisfy(place -> assertThat(place.findings(100))
                         .anyMatch(text -> text.contains("read as 100 bytes") || text.contains("must be from 1KB")));
         assertFinding(size, "512Kb", "not bits");

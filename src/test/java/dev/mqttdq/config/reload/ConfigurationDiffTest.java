@@ -69,7 +69,7 @@ class ConfigurationDiffTest {
                 "buffer_pool_size = 8",
                 "filter_topic = \"b/#\"",
                 "filter_topic = \"b/#\", max_inflight = 10",
-                "batch.topic = batches",
+                "batch { topic = batches, receipts = false }",
                 "queue.base_dir = other",
                 "queue.seg_bytes = 5MB",
                 "queue.sync = os",
@@ -84,7 +84,9 @@ class ConfigurationDiffTest {
         Configuration before = configuration("", "");
 
         assertThat(ConfigurationDiff.between(
-                        before, configuration("", "remotes.r1.password = p, remotes.r1.username = u")))
+                        before,
+                        configuration(
+                                "", "remotes.r1.ssl.enable = false, remotes.r1.password = p, remotes.r1.username = u")))
                 .isEqualTo(changed(Kind.OUTBOUND_ONLY));
         assertThat(ConfigurationDiff.between(before, configuration("", "remotes.unused.username = u")))
                 .satisfies(diff -> assertThat(diff.isEmpty()).isTrue());

@@ -58,6 +58,9 @@ public final class ConfigurationSources {
 
     /** A bridge {@code b} and a remote {@code r}, whole and valid, with more fields of both. */
     public static ConfigurationSources valid(String bridgeFields, String remoteFields) {
+        // Such fields need a decision on TLS.
+        boolean needsDecision =
+                remoteFields.matches("(?s).*(password|ssl).*") && !remoteFields.matches("(?s).*(\\benable|s://).*");
         return hocon("""
                 bridges { b { remote = r, filter_topic = "a/#", remote_topic = "up/${topic}"
                 %s
@@ -65,7 +68,7 @@ public final class ConfigurationSources {
                 remotes { r { server = "remote.example.com"
                 %s
                 } }
-                """.formatted(bridgeFields, remoteFields));
+                """.formatted(bridgeFields, needsDecision ? remoteFields + "\nssl.enable = false" : remoteFields));
     }
 
     public ConfigurationSources property(String key, Object value) {

@@ -46,7 +46,7 @@ class ConfigurationWriterTest {
 
     private static final String PRESENT = """
             # mine
-            remotes.r { server = "${EMQXDQ_SERVER}", username = u, password = "${EMQXDQ_PASSWORD}" }
+            remotes.r { server = "${EMQXDQ_SERVER}", username = u, password = "${EMQXDQ_PASSWORD}", ssl.enable = false }
             bridges.b { remote = r, filter_topic = "a/#", remote_topic = "up/${topic}" }
             local.keepalive_s = 30
             """;
@@ -171,13 +171,13 @@ class ConfigurationWriterTest {
     void maskKeepsAPlainSecretAndOneFromOutsideTheFile() {
         sources.property("mqtt-dq.remotes.spring.password", "outside");
         Fixture fixture = start("c.conf", """
-                remotes.plain { server = h, username = u, password = "in\\"side" }
-                remotes.spring { server = h, username = u }
+                remotes.plain { server = h, ssl.enable = false, username = u, password = "in\\"side" }
+                remotes.spring { server = h, ssl.enable = false, username = u }
                 """);
 
         fixture.writer.write("""
-                remotes.plain { server = h, username = v, password = "******" }
-                remotes.spring { server = h, username = v, password = "******" }
+                remotes.plain { server = h, ssl.enable = false, username = v, password = "******" }
+                remotes.spring { server = h, ssl.enable = false, username = v, password = "******" }
                 """, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
@@ -191,7 +191,7 @@ class ConfigurationWriterTest {
     void savingFromTheUiKeepsCommentsOrderAndSpelling() {
         String text = """
         # Uplink of hall 2
-        remotes.r { server = "h:1883", username = u, password = p }
+        remotes.r { server = "h:1883", ssl.enable = false, username = u, password = p }
         bridges {
           z {
             remote = r
@@ -208,10 +208,10 @@ class ConfigurationWriterTest {
 
         fixture.writer.write("""
         {"generation": 1,
-         "remotes": {"r": {"server": "h:1883", "username": "u", "password": "******"}},
+         "remotes": {"r": {"server": "h:1883", "ssl": {"enable": false}, "username": "u", "password": "******"}},
          "bridges": {
            "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
-           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "ack_timeout_s": 30, "queue": {"max_age": 604800000}}}}
+           "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "ack_timeout_s": 30, "queue": {"max_age": "7d"}}}}
         """, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file)
@@ -223,10 +223,10 @@ class ConfigurationWriterTest {
 
     @Test
     void aFallbackServerDoesNotReceiveAMaskedPassword() {
-        Fixture fixture = start("c.conf", "remotes.r { server = h, username = u, password = p }");
+        Fixture fixture = start("c.conf", "remotes.r { server = h, ssl.enable = false, username = u, password = p }");
 
         assertThatThrownBy(() -> fixture.writer.write(
-                        "remotes.r { server = h, fallback_servers = [\"other:1\"], username = u, password = \"******\" }",
+                        "remotes.r { server = h, fallback_servers = [\"other:1\"], ssl.enable = false, username = u, password = \"******\" }",
                         Optional.empty(),
                         Mode.REPLACE))
                 .hasMessageContaining("remotes.r.password: must be entered again");
@@ -286,7 +286,7 @@ class ConfigurationWriterTest {
     @MethodSource("spoiled")
     void activeValuesNeverOverwriteARejectedFile(String kind, UnaryOperator<String> spoil) throws Exception {
         Fixture fixture = start("c.conf", PRESENT + """
-                remotes.plain { server = h, username = u, password = "in-side" }
+                remotes.plain { server = h, ssl.enable = false, username = u, password = "in-side" }
                 queues.listener { users.worker = "{noop}pass", rules = [{ allow = true, topics = ["$queue/a"] }] }
                 """);
         Configuration before = fixture.service.current();
@@ -373,7 +373,7 @@ class ConfigurationWriterTest {
                 spoiled("blank", text -> "# to be done"),
                 spoiled("renamed remote", text -> text.replace("remotes.r", "remotes.x") + """
                         local.keepalive_s = 30
-                        remotes.plain { server = h, username = u, password = "in-side" }
+                        remotes.plain { server = h, ssl.enable = false, username = u, password = "in-side" }
                         queues.listener { users.worker = "{noop}pass", rules = [{ allow = true, topics = ["$queue/a"] }] }
                         """));
     }
@@ -412,7 +412,7 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", PRESENT);
 
         assertThatThrownBy(() -> fixture.writer.write(
-                        "remotes.other { server = h, username = u, password = \"******\" }",
+                        "remotes.other { server = h, ssl.enable = false, username = u, password = \"******\" }",
                         Optional.empty(),
                         Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class)
@@ -424,24 +424,27 @@ class ConfigurationWriterTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "remotes.r { server = evil, username = u, password = \"******\" } | remotes.r",
-                "remotes.r { server = \"near:1884\", username = u, password = \"******\" } | remotes.r",
+                "remotes.r { server = evil, ssl.enable = false, username = u, password = \"******\" } | remotes.r",
+                "remotes.r { server = \"near:1884\", ssl.enable = false, username = u, password = \"******\" } | remotes.r",
                 "remotes.r { server = near, username = u, password = \"******\", ssl.enable = true } | remotes.r",
-                "remotes.r { server = near, username = u, password = \"******\", proxy = \"http://evil:1\" } | remotes.r",
-                "remotes.r { server = near, username = u, password = \"******\" }, local { server = evil, username = u, password = \"******\" } | local",
-                "remotes.outside { server = evil, username = u, password = \"******\" } | remotes.outside",
-                "remotes.outside { server = evil, username = u } | remotes.outside",
-                "remotes.outside { server = evil, username = u, password = mine } | remotes.outside",
+                "remotes.r { server = near, ssl.enable = false, username = u, password = \"******\", proxy = \"http://evil:1\" } | remotes.r",
+                "remotes.r { server = near, ssl.enable = false, username = u, password = \"******\" }, local { server = evil, username = u, password = \"******\" } | local",
+                "remotes.outside { server = evil, ssl.enable = false, username = u, password = \"******\" } | remotes.outside",
+                "remotes.outside { server = evil, ssl.enable = false, username = u } | remotes.outside",
+                "remotes.outside { server = evil, ssl.enable = false, username = u, password = mine } | remotes.outside",
             })
     void existingPasswordCannotBeRedirected(String text, String broker) {
         sources.property("mqtt-dq.remotes.outside.password", "hunter3");
         Fixture fixture = start("c.conf", """
-                remotes.r { server = near, username = u, password = hunter2 }
-                remotes.outside { server = near, username = u }
+                remotes.r { server = near, ssl.enable = false, username = u, password = hunter2 }
+                remotes.outside { server = near, ssl.enable = false, username = u }
                 local { username = u, password = hunter4 }
                 """);
 
-        String whole = text + (text.contains("outside") ? "" : "\nremotes.outside { server = near, username = v }");
+        String whole = text
+                + (text.contains("outside")
+                        ? ""
+                        : "\nremotes.outside { server = near, ssl.enable = false, username = v }");
         assertThatThrownBy(() -> fixture.writer.preview(whole, Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
@@ -457,7 +460,8 @@ class ConfigurationWriterTest {
     @ParameterizedTest
     @ValueSource(strings = {"password_file", "auth_data_file"})
     void credentialFilesCannotBeSetOrRedirected(String key) {
-        String present = "remotes.r { server = near, username = u, auth_method = M, " + key + " = token }";
+        String present =
+                "remotes.r { server = near, ssl.enable = false, username = u, auth_method = M, " + key + " = token }";
         Fixture fixture = start("c.conf", present);
 
         fixture.writer.write(present + "\nlocal.keepalive_s = 7", Optional.empty(), Mode.REPLACE);
@@ -473,12 +477,15 @@ class ConfigurationWriterTest {
 
     @Test
     void reenteringThePasswordAllowsAServerChange() {
-        Fixture fixture = start("c.conf", "remotes.r { server = near, username = u, password = hunter2 }");
+        Fixture fixture =
+                start("c.conf", "remotes.r { server = near, ssl.enable = false, username = u, password = hunter2 }");
 
         fixture.writer.write(
-                "remotes.r { server = far, username = u, password = hunter2 }", Optional.empty(), Mode.REPLACE);
+                "remotes.r { server = far, ssl.enable = false, username = u, password = hunter2 }",
+                Optional.empty(),
+                Mode.REPLACE);
         fixture.writer.write(
-                "remotes.r { server = \"far:1883\", username = v, password = \"******\" }",
+                "remotes.r { server = \"far:1883\", ssl.enable = false, username = v, password = \"******\" }",
                 Optional.empty(),
                 Mode.REPLACE);
 

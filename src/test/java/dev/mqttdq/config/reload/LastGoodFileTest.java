@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.file.AtomicFile;
 import dev.mqttdq.testkit.WholeFile;
 import java.io.IOException;
@@ -46,6 +48,24 @@ class LastGoodFileTest {
 
     private Path copy() {
         return directory.resolve("data/last-good-file.json");
+    }
+
+    /** An earlier release has accepted the file, and has stored it as the last good one. */
+    @ParameterizedTest
+    @ValueSource(strings = {"defaults = v1", "bridges.b.queue.max_age = 604800000", "bridges.b.batch.topic = batches"})
+    void aMistakeThatHasRunBeforeStopsNoSite(String mistake) {
+        String text = GOOD + mistake;
+        assertThatThrownBy(() -> start(text)).isInstanceOf(InvalidConfigurationException.class);
+        LastGoodFile stored = new LastGoodFile(new ConfigFile(directory.resolve("c.conf")), directory.resolve("data"));
+        stored.accepted(text);
+        stored.save();
+
+        try (ConfigurationService service = start(text)) {
+            assertThat(service.current().bridges()).containsOnlyKeys("b");
+            assertThat(service.state().isRejected()).isTrue();
+            assertThat(service.current().notices())
+                    .anyMatch(notice -> notice.text().matches(".*(must|is required).*"));
+        }
     }
 
     @ParameterizedTest

@@ -40,7 +40,7 @@ class SingleChangeTest {
             !bridges.b.remote_topic | "${node}/${topic}" | up
             bridges.b.max_inflight | 10 | 20
             bridges.b.pool_size | 4 | 2
-            bridges.b.queue.max_age | 7 days | 60000
+            bridges.b.queue.max_age | 7 days | 1d
             bridges.b.queue.store_qos0 | on | false
             bridges.b.queue.max_total_bytes | 2048MB | 3GB
             queues.max_queue_count | 100 | 7

@@ -8,7 +8,6 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,11 +44,12 @@ class ConfigFileTest {
             file.setLength(1L << 40);
         }
 
-        for (Path endless : List.of(device, huge)) {
-            assertThatThrownBy(() -> new ConfigFile(endless).read())
-                    .hasMessageContaining("must name a file that can be read");
-            assertThat(new ConfigFile(endless).fingerprint()).isEqualTo("IOException");
-        }
+        assertThatThrownBy(() -> new ConfigFile(device).read())
+                .hasMessageContaining("must name a file that can be read");
+        assertThat(new ConfigFile(device).fingerprint()).isEqualTo("IOException");
+        assertThatThrownBy(() -> new ConfigFile(huge).read())
+                .hasMessageContainingAll("is too large", "the limit is", "password_file");
+        assertThat(new ConfigFile(huge).fingerprint()).isEqualTo("large-" + (1L << 40));
     }
 
     @Test

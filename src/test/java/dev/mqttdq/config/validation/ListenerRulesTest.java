@@ -63,7 +63,7 @@ class ListenerRulesTest {
     @CsvSource(delimiter = '|', textBlock = """
             listener.rules = [{ allow = false, topics = ["d/x/#"] }, { ALLOW ["d/#"] }] | add publish = true
             listener.rules = [{ DENY ["$queue/a"] }, { allow = true, topics = ["$queue/+"] }] | remove publish = true
-            listener.rules = [{ ALLOW ["d/*"] }] | not an MQTT wildcard
+            listener.rules = [{ ALLOW ["d/a*"] }] | not an MQTT wildcard
             listener.rules = [{ ALLOW ["d/%u/#"] }] | write ${username}
             listener.rules = [{ ALLOW ["d/${client_id}/#"] }] | write ${clientid}
             listener.rules = [{ ALLOW ["d/${username}/#"] }] | anonymous clients lack

@@ -17,17 +17,42 @@ class ProfileTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a1b2c3-ats.iot.eu-central-1.amazonaws.com, aws-iot-core",
-        "ns.westeurope-1.ts.eventgrid.azure.net, azure-event-grid",
-        "hub.azure-devices.net, azure-iot-hub",
-        "abc.s1.eu.hivemq.cloud, hivemq-cloud",
-        "x.ala.eu-central-1.emqxsl.com, emqx-cloud",
+        "a1b2c3-ats.iot.eu-central-1.amazonaws.com, aws-iot-core, 100",
+        "DATA.iot-fips.us-east-1.amazonaws.com, aws-iot-core, 100",
+        "ns.westeurope-1.ts.eventgrid.azure.net, azure-event-grid, 1000",
+        "abc.s1.eu.hivemq.cloud, hivemq-cloud, 0",
+        "x.ala.eu-central-1.emqxsl.com, emqx-cloud, 10",
+        "x.ala.cn-hangzhou.emqxsl.cn, emqx-cloud, 10",
+        "x.eu-central-1.emqx.cloud, emqx-cloud, 0",
     })
-    void aCloudProviderHostGetsAHint(String host, String profile) {
+    void aKnownHostSelectsItsProfileUnlessThatIsTurnedOff(String host, String profile, int rate) {
+        String server = "server = \"mqtts://" + host + "\"";
+        BrokerSettings remote = ConfigurationSources.valid("", server).remote();
+
+        assertThat(remote.profile()).hasToString(profile);
+        assertThat(remote.limits().rate()).isEqualTo(rate);
+        assertThat(ConfigurationSources.valid("", server + ", profile = none")
+                        .remote()
+                        .profile())
+                .isNull();
+        assertThat(warnings("", server + ", profile = none")).noneMatch(text -> text.contains("looks like"));
+    }
+
+    @Test
+    void aBridgeToEventGridStaysWithinOneThroughputUnit() {
+        assertThat(ConfigurationSources.valid("", "server = \"mqtts://ns.westeurope-1.ts.eventgrid.azure.net\"")
+                        .bridge()
+                        .poolSize())
+                .isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"hub.azure-devices.net", "hub.azure-devices.us"})
+    void anIotHubOnlyGetsAHint(String host) {
         assertThat(warnings("", "server = " + host))
-                .anyMatch(text -> text.startsWith("remotes.r.server looks like " + profile));
-        assertThat(warnings("", "ssl.enable = true, profile = " + profile + ", server = " + host))
-                .noneMatch(text -> text.contains("looks like"));
+                .anyMatch(text -> text.startsWith("remotes.r.server looks like azure-iot-hub"));
+        assertThat(ConfigurationSources.valid("", "server = " + host).remote().profile())
+                .isNull();
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.mqtt.ProbeDrops;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -318,16 +319,21 @@ public final class BrokerDropWatch {
         long lastCount = baselines.get(subscription.targetClientId(), node);
         // Only a session that has received as much as a default queue holds can have overflowed.
         boolean mayHaveOverflowed = received >= DEFAULT_BROKER_QUEUE;
+        ProbeDrops probes = runtime.network().probeDrops(source);
+        String clientId = subscription.targetClientId();
+        if (lastCount != DropBaselines.UNKNOWN && count < lastCount) {
+            // The broker has restarted.
+            probes.restart(clientId);
+        }
+        boolean continues = lastCount != DropBaselines.UNKNOWN && count >= lastCount;
+        long dropped = probes.unexplained(clientId, continues ? count - lastCount : count);
         if (lastCount != DropBaselines.UNKNOWN) {
-            // A lower count means that the broker restarted.
-            long dropped = count >= lastCount ? count - lastCount : count;
-
             report(dropped, true, "");
         } else if (!createdSession) {
-            report(count, mayHaveOverflowed, " since it started, possibly while this service was stopped");
+            report(dropped, mayHaveOverflowed, " since it started, possibly while this service was stopped");
         } else if (mayHaveOverflowed && (node.isEmpty() || hadBacklog())) {
             // mosquitto publishes its counter when it changes, but EMQX repeats one of any age.
-            report(count, true, " since it started");
+            report(dropped, true, " since it started");
         }
         baselines.put(subscription.targetClientId(), node, count);
     }
