@@ -37,9 +37,9 @@ async function createsABridgeWithoutAConnection() {
   await page.getByLabel('Topics').fill('other/#');
   await field('first-bridge').fill('offline');
   await savesNothing('TCP');
-  await button('Create it anyway, with MQTT 5').click();
+  await button('Create it anyway').click();
   await page.waitForURL(/first\/offline$/);
-  assert.equal((await (await page.request.get(`${api}/config`)).json()).bridges.offline.proto_ver, 'v5');
+  assert.equal((await (await page.request.get(`${api}/config`)).json()).bridges.offline.proto_ver, undefined);
   await page.goto('about:blank');
   assert.ok((await page.request.put(`${api}/config`, {data: 'bridges {}', headers: {'Content-Type': 'text/plain'}})).ok());
 }
@@ -78,8 +78,7 @@ async function makesTheFirstBridge() {
   await page.getByText('cloud accepted it as devices/verify').waitFor();
   await look('message');
   const saved = await (await page.request.get(`${api}/config`)).json();
-  assert.equal(saved.defaults, 'v2');
-  assert.equal(saved.bridges['to-cloud'].proto_ver, 'v5');
+  assert.equal(saved.bridges['to-cloud'].proto_ver, undefined);
   assert.equal(saved.bridges['to-cloud'].clientid_prefix, undefined);
 }
 

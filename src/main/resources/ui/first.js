@@ -196,7 +196,7 @@ export function FirstRun() {
         <${Steps} result=${failed} brief />`}
       <div class="actions">
         <button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button>
-        ${failed && html`<button name="untested">Create it anyway, with MQTT 5</button>`}
+        ${failed && html`<button name="untested">Create it anyway</button>`}
       </div>
     </form>`;
 }

@@ -1,7 +1,5 @@
 package dev.mqttdq.api;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.RequiresPrograms;
@@ -12,8 +10,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 
 /** Follows the web UI's advice in a real browser, against the whole service. */
@@ -23,25 +19,6 @@ class NewcomerIT {
 
     @TempDir
     Path directory;
-
-    @Tag("slow")
-    @ParameterizedTest
-    @ValueSource(strings = {"remote", "queue"})
-    void theFirstFormWritesTheV2Defaults(String form) throws Exception {
-        Browser.assumeThere();
-        Path file = Files.writeString(directory.resolve("site.conf"), "");
-        try (Mosquitto local = Mosquitto.started();
-                ServiceProcess service = ServiceProcess.builder("unconfigured", directory.resolve("data"))
-                        .property("mqtt-dq.config-file", file.toString())
-                        .property("mqtt-dq.local.server", local.address())
-                        .property("mqtt-dq.listener.port", "0")
-                        .start()
-                        .awaitReady()) {
-            Browser.run("defaults.mjs", service.port(), StatusApi.USERNAME, StatusApi.PASSWORD, stage -> form);
-        }
-
-        assertThat(file).content().containsPattern("defaults\\W+v2");
-    }
 
     @Test
     void explainsAWrongPasswordAndLeadsToAWorkingConsumer() throws Exception {

@@ -45,7 +45,7 @@ class ClockStepIT {
             ServiceProcess.Builder service = service(directory, offset, local, link, listener);
             try (ServiceProcess behind = service.start().awaitReady()) {
                 behind.queues().awaitConnected("jobs");
-                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                local.awaitSubscribed("up");
                 MqttProperties expiring = new MqttProperties();
                 expiring.setMessageExpiryInterval(3_600L);
                 IntStream.range(0, 50).forEach(i -> publisher.publish("a/b", 1, false, expiring));
@@ -86,7 +86,7 @@ class ClockStepIT {
             ServiceProcess.Builder service = service(directory, offset, local, link, listener);
             try (ServiceProcess first = service.start().awaitReady()) {
                 first.queues().awaitConnected("jobs");
-                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                local.awaitSubscribed("up");
                 MqttProperties expiring = new MqttProperties();
                 expiring.setMessageExpiryInterval(3_600L);
                 publisher.publish("a/command", 1, false, expiring);
@@ -137,12 +137,12 @@ class ClockStepIT {
                             """.formatted(local.address(), link.address()));
             long first = System.currentTimeMillis();
             try (ServiceProcess right = service.start().awaitReady()) {
-                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                local.awaitSubscribed("up");
                 await().until(() -> Files.exists(directory.resolve("data/clock.properties")));
                 byte[] reading = "{}".getBytes(StandardCharsets.UTF_8);
                 IntStream.range(0, 50)
                         .forEach(i -> publisher.publish("a/" + i, reading, 1, false, new MqttProperties()));
-                local.awaitAcknowledged("mqtt-dq-up", 50);
+                local.awaitAcknowledged("-up", 50);
                 right.kill();
             }
             long last = System.currentTimeMillis();
@@ -181,7 +181,7 @@ class ClockStepIT {
             ServiceProcess.Builder service = service(directory, offset, local, link, listener);
             try (ServiceProcess first = service.start().awaitReady()) {
                 first.queues().awaitConnected("jobs");
-                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                local.awaitSubscribed("up");
                 publisher.publishEach(100, 1, "a/b");
                 first.status().await("up", stats -> stats.queued() == 100);
                 first.queues().await("jobs", counts -> counts.messages() == 100);

@@ -122,7 +122,7 @@ class CrashIT {
     private static String bridge(String name, String remote) {
         return """
                 %s {
-                  remote = %s, proto_ver = v5, pool_size = %d, max_inflight = %d
+                  remote = %s, proto_ver = v5, pool_size = %d, max_inflight = %d, connect_on_demand = false
                   filter_topic = "%s/#", remote_topic = "fwd/${topic}"
                   # a remote that is paused is waited for
                   ack_timeout_s = 600, keepalive_s = 600

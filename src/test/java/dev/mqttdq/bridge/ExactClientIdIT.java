@@ -51,7 +51,7 @@ class ExactClientIdIT {
 
     private String config(String server, String more) {
         return """
-                local.server = "%s"
+                local { server = "%s", clientid_prefix = mqtt-dq- }
                 remotes.r { server = "%s", clientid = device, max_reconnect_delay_s = 1 }
                 """.formatted(local.address(), server) + more;
     }
@@ -143,10 +143,10 @@ class ExactClientIdIT {
             }
             cloud.publishEach(100, 1, "x", "y");
             cloud.awaitAcknowledged();
-            try (InProcessService service = start(bridges + "remotes.r.clientid = null")) {
+            try (InProcessService service = start(bridges + "remotes.r { clientid = null, clientid_prefix = site- }")) {
                 awaitEach(received, 100, "a/x", "b/y");
                 List.of("a", "b").forEach(service.status()::awaitOk);
-                assertThat(storedSessions(service)).containsExactlyInAnyOrder("mqtt-dq-r.a", "mqtt-dq-r.b");
+                assertThat(storedSessions(service)).containsExactlyInAnyOrder("site-r.a", "site-r.b");
             }
         }
     }

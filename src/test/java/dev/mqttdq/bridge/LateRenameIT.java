@@ -40,7 +40,7 @@ class LateRenameIT {
             try (ServiceProcess after =
                     builder.config(bridge.formatted("new", "")).start().awaitReady()) {
                 await().until(() -> !Files.readString(directory.resolve("data/local-sessions.properties"))
-                        .contains("mqtt-dq-old"));
+                        .contains("-old"));
                 builder.config(bridge.formatted("new", "renamed_from = old"));
 
                 assertThat(cloud.awaitDistinct(100).firstArrivals("a/b"))

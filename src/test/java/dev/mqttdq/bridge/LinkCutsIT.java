@@ -36,7 +36,7 @@ class LinkCutsIT {
             local { server = "%s" }
             remotes { far { server = "%s" } }
             bridges {
-              cut { remote = far, proto_ver = v5, pool_size = 4, filter_topic = "cut/#", remote_topic = "${topic}" }
+              cut { remote = far, proto_ver = v5, connect_on_demand = false, filter_topic = "cut/#", remote_topic = "${topic}" }
             }
             """;
 

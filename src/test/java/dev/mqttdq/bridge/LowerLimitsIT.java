@@ -39,7 +39,7 @@ class LowerLimitsIT {
                                 "a/#",
                                 "\"limits\": {\"max_message_count\": 1500}, \"dead_letter_limits\": true");
                 List.of("jobs", "rest").forEach(service.queues()::awaitConnected);
-                await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+                local.awaitSubscribed("up");
                 publisher.payloadBytes(1_000).publishEach(1_000, 1, "a/1", "a/2");
                 service.status().await("up", stats -> stats.queued() == 2_000);
                 service.queues().await("jobs", counts -> counts.messages() == 2_000);

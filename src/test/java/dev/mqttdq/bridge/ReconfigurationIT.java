@@ -317,8 +317,7 @@ class ReconfigurationIT {
         Path notes = directory.resolve("data/local-sessions.properties");
         await("unneeded sessions are ended").atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             List<String> lines = Files.readAllLines(notes);
-            assertThat(lines.stream().filter(line -> line.startsWith("mqtt-dq-")))
-                    .hasSize(count);
+            assertThat(lines.stream().filter(line -> line.startsWith("dq-"))).hasSize(count);
         });
     }
 }

@@ -62,7 +62,7 @@ class RemoteRestartIT {
                 Publisher.publishAll(local, 20, 1, "up/b");
                 assertThat(readings.awaitDistinct(40).outOfOrder()).isEmpty();
             }
-            assertThat(cloud.log()).contains("as pump-17 ").doesNotContain("as mqtt-dq-", "as emqx-dq-");
+            assertThat(cloud.log()).contains("as pump-17 ").doesNotContain("as dq-");
         }
     }
 

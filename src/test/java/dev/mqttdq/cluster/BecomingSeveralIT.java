@@ -152,6 +152,7 @@ class BecomingSeveralIT {
     private ConfigurableApplicationContext run(Mosquitto broker) {
         return SpringApplication.run(
                 MqttDqApplication.class,
+                "--mqtt-dq.local.clientid_prefix=mqtt-dq-",
                 "--server.port=" + port,
                 "--management.server.port=0",
                 "--spring.config.additional-location=file:" + directory.resolve("cluster.properties"),

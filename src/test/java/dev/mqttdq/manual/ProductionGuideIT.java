@@ -155,7 +155,7 @@ class ProductionGuideIT {
                         """.formatted(local.address(), PASSWORD, port))
                         .start()
                         .awaitReady()) {
-            await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-to-cloud"));
+            local.awaitSubscribed("to-cloud");
             publishOutage(devices, service);
 
             try (ServiceProcess receiver = central.start().awaitReady();

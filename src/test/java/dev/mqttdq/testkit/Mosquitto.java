@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,6 +162,12 @@ public final class Mosquitto implements TestBroker {
     /** Ends a {@link #freeze}. */
     public void thaw() {
         Signals.thaw(running());
+    }
+
+    /** Waits until it has granted a subscription to the bridge with this name. */
+    public void awaitSubscribed(String bridge) {
+        Pattern suback = Pattern.compile("Sending SUBACK to \\S+-" + Pattern.quote(bridge) + "\\n");
+        await().until(() -> suback.matcher(log()).find());
     }
 
     /** Everything it logged so far, over all starts. */

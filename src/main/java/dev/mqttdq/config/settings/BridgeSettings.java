@@ -104,7 +104,7 @@ public record BridgeSettings(
         @Quiet @DefaultValue(BrokerSettings.LOCAL) BrokerSettings source,
         @Outbound BrokerSettings remote,
         @Outbound @DefaultValue("v5") ProtocolVersion protoVer,
-        @Quiet @Outbound @DefaultValue("true") boolean protoFallback,
+        @Outbound @DefaultValue("true") boolean protoFallback,
         @Outbound @DefaultValue("mqtt-dq-<name>-") String clientidPrefix,
 
         @Outbound @Name("keepalive_s") @DefaultValue("60") @Min(0) @Max(65_535)
@@ -125,7 +125,7 @@ public record BridgeSettings(
 
         @Quiet @Outbound @DefaultValue("0") @Min(0) @Max(9) int priority,
         @Outbound @DefaultValue("clean") RemoteSession remoteSession,
-        @Quiet @Outbound @DefaultValue("true") boolean connectOnDemand,
+        @Outbound @DefaultValue("true") boolean connectOnDemand,
         @DefaultValue("false") boolean restoreRetained,
         @Live @DefaultValue("${qos}") QosRule remoteQos,
         @Live @DefaultValue("${retain}") RetainRule remoteRetain,

@@ -2,7 +2,6 @@ package dev.mqttdq.store.disk;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.store.disk.segment.LiveBytes;
 import dev.mqttdq.testkit.BridgeStats;
@@ -92,11 +91,11 @@ class UnreadablePageIT {
 
     /** No commit holds more than {@code step} messages. */
     private void store(ServiceProcess service, int messages, int step) {
-        await().until(() -> local.log().contains("Sending SUBACK to mqtt-dq-up"));
+        local.awaitSubscribed("up");
         try (Publisher publisher = Publisher.to(local).payloadBytes(PAYLOAD_BYTES)) {
             for (int stored = step; stored <= messages; stored += step) {
                 publisher.publishEach(step, 1, "a/b");
-                local.awaitAcknowledged("mqtt-dq-up", stored);
+                local.awaitAcknowledged("-up", stored);
             }
         }
         service.status().await("up", stats -> stats.enqueue() == messages);
