@@ -24,10 +24,12 @@ import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -181,10 +183,12 @@ final class LossForecast implements ConfigurationListener {
         for (BridgeSettings next : candidate.bridges().values()) {
             BridgeSettings present = active.bridges().get(next.name());
             List<String> limits = writtenLimits(next);
-            if (next.enable() && !limits.isEmpty() && !next.equals(present)) {
+            Set<String> names = recoveredNames(present, next);
+            // Listing the orphans reads their volumes, which may hang.
+            if (next.enable() && !limits.isEmpty() && !names.isEmpty()) {
                 bridges.orphans().stream()
                         .map(OrphanQueue::bridge)
-                        .filter(orphan -> recovers(present, next, orphan))
+                        .filter(names::contains)
                         .distinct()
                         .map(orphan ->
                                 "Bridge %s: this change recovers the orphaned queue %s, and drops any of its messages beyond %s"
@@ -195,13 +199,18 @@ final class LossForecast implements ConfigurationListener {
         return losses;
     }
 
-    private static boolean recovers(@Nullable BridgeSettings present, BridgeSettings next, String orphan) {
-        if (orphan.equals(next.name())) {
-            return present == null
-                    || !present.queue().baseDir().equals(next.queue().baseDir());
+    /** The names of the orphans that the bridge would take over only after the change. */
+    private static Set<String> recoveredNames(@Nullable BridgeSettings present, BridgeSettings next) {
+        Set<String> names = new HashSet<>();
+        if (present == null || !present.queue().baseDir().equals(next.queue().baseDir())) {
+            names.add(next.name());
         }
-        boolean isAdopted = present != null && present.enable() && orphan.equals(present.renamedFrom());
-        return orphan.equals(next.renamedFrom()) && !isAdopted;
+        String former = next.renamedFrom();
+        boolean isAdopted = present != null && present.enable() && Objects.equals(former, present.renamedFrom());
+        if (former != null && !isAdopted) {
+            names.add(former);
+        }
+        return names;
     }
 
     private static List<String> writtenLimits(BridgeSettings bridge) {
@@ -279,9 +288,11 @@ final class LossForecast implements ConfigurationListener {
                         && !BridgeOperations.withdraws(message.topic(), present, active);
         boolean mayWithdraw =
                 !next.excluded().all().isEmpty() && !active.bridges().equals(candidate.bridges());
+        boolean isEdited = !next.excluded().equals(present.excluded());
         return onBacklog(present, "excludes")
                 .addIf(mayWithdraw, "exclude_topic", stored -> stored.matching(withdrawn))
                 .describe()
+                .filter(finding -> isEdited || !finding.contains(Consequence.UNCOUNTED))
                 .map(finding -> finding + "; " + fateOfExcluded(next));
     }
 

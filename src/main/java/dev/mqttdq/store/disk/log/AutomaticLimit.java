@@ -31,6 +31,7 @@ final class AutomaticLimit {
     private VolumePressure pressure;
     private Growth growth = Growth.NONE;
     private long guaranteedBytes;
+    private boolean drops;
 
     /** The largest size that the backlog was allowed to have since it last was within its guaranteed size. */
     private long reachedBytes;
@@ -58,6 +59,7 @@ final class AutomaticLimit {
                 ? settings.limits().maxMessageBytes()
                 : settings.maxTotalBytes();
         guaranteedBytes = Math.min(limit, maxGuaranteedBytes);
+        drops = !settings.waitsWhenFull();
         if (settings.growth() != growth) {
             growth = settings.growth();
             // What an earlier process or a written limit has kept counts as reached.
@@ -68,7 +70,7 @@ final class AutomaticLimit {
     }
 
     long limit(long configuredBytes) {
-        if (growth == Growth.NONE) {
+        if (growth == Growth.NONE || configuredBytes == Long.MAX_VALUE) {
             return configuredBytes;
         }
         return Math.max(Math.min(configuredBytes, maxGuaranteedBytes), allowedBytes);
@@ -120,7 +122,7 @@ final class AutomaticLimit {
         }
         // Only a whole segment frees space.
         long oldest = segments.oldestShare();
-        if (bytes - oldest >= guaranteedBytes && pressure.tryRelieve(oldest)) {
+        if (drops && bytes - oldest >= guaranteedBytes && pressure.tryRelieve(oldest)) {
             reachedBytes = bytes - oldest;
         }
         return reachedBytes;
