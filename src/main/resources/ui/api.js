@@ -24,6 +24,9 @@ async function answer(method, path, {body, headers} = {}) {
   }
   const response = await fetch(BASE + path, {
     method, body, headers: {Accept: 'application/json', ...headers}, cache: 'no-store',
+  }).catch(cause => {
+    const doubt = method === 'GET' ? '' : ' The request may have been applied.';
+    throw new Error(`Cannot reach the service. Check that it is running, and your connection.${doubt}`, {cause});
   });
   loggedOut = response.status === 401;
   if (!response.ok && response.status !== 304) {

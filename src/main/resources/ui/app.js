@@ -123,7 +123,11 @@ function App() {
   }, [refresh]);
 
   return html`
-    <a class="skip" href="#main">Skip to content</a>
+    <a class="skip" href="#main" onClick=${event => {
+      // The hash is the route.
+      event.preventDefault();
+      document.querySelector('#main').focus();
+    }}>Skip to content</a>
     <${Header} data=${data} page=${page} home=${`#/${start ?? ''}`} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed} />
     ${error && html`
       <div class="banner bad" role="alert">

@@ -52,7 +52,8 @@ function describe(schema, tree, path, value, wasMasked) {
     return fallback === '' ? 'not set' : `${fallback} (default)`;
   }
   const isPassword = path.endsWith('password') || path.includes(`${LISTENER}.users.`);
-  if (wasMasked || isPassword || spec?.writeOnly) {
+  const hasProxyLogin = path.endsWith('proxy') && String(value).includes('@');
+  if (wasMasked || isPassword || hasProxyLogin || spec?.writeOnly) {
     return MASK;
   }
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value);

@@ -59,7 +59,7 @@ export function Connections({act}) {
       </div>`}
     ${connections.length > 0 && html`
       <div class="card">
-        <table class="compact" aria-label="Connected clients">
+        <table class="compact clients" aria-label="Connected clients">
           <thead><tr>
             <th>Client ID</th><th>User</th><th class="optional">Address</th><th class="amount">Published</th>
             <th class="amount optional">Unstored</th><th class="amount optional">Consumed</th><th class="optional">Subscriptions</th>

@@ -22,9 +22,11 @@ export function ConsumerGuide({queue, settings, source}) {
     return null;
   }
   const allowed = allowedConsumer(settings, queue);
-  const [user] = Object.keys(settings.users ?? {});
-  const needsUser = !hasAccounts(settings) && !settings.allow_anonymous;
-  const consumer = allowed ?? {username: user ?? (needsUser || settings.password_file ? NEW_USER : ''), clientid: '', topic: topicsOf(queue)[0]};
+  // Any other user may be a device's, which must not read the whole queue.
+  const users = Object.keys(settings.users ?? {});
+  const lacksAccounts = !hasAccounts(settings) && !settings.allow_anonymous;
+  const needsUser = lacksAccounts || (!allowed && users.length > 0 && !users.includes(NEW_USER));
+  const consumer = allowed ?? {username: needsUser || users.length > 0 || settings.password_file ? NEW_USER : '', clientid: '', topic: topicsOf(queue)[0]};
   const needsRule = !allowed && !(needsUser && allowedConsumer({...settings, users: {[NEW_USER]: ''}}, queue));
   const rules = needsRule ? [rule(consumer.username, consumer.topic, false)] : [];
   if (queue.source === 'listener' && !allowsPublishing(settings, queue)) {

@@ -10,7 +10,7 @@ export function count(value) {
   if (value < 100_000) {
     return whole.format(Math.round(value));
   }
-  const [divisor, suffix] = value < 1e6 ? [1e3, 'k'] : value < 1e9 ? [1e6, 'M'] : [1e9, 'G'];
+  const [divisor, suffix] = value < 999.5e3 ? [1e3, 'k'] : value < 999.5e6 ? [1e6, 'M'] : [1e9, 'G'];
   return `${(value / divisor).toPrecision(3)} ${suffix}`;
 }
 

@@ -58,6 +58,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
                      location.hash = addressOf.queue(to);
                    }}>
       Messages are kept. Subscriptions to $queue/${name} keep working until another queue uses that name.
+      <${Dependents} name=${name} queues=${queues} />
     <//>
     <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete permanently" danger
                 onClose=${() => setAsked(null)}
@@ -67,7 +68,16 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
                 }}>
       <p>This deletes <b>${some(asked?.stats.messages ?? 0, 'message')}</b>${asked?.stats.dead_letters > 0 && html`${' and '}
         <b>${some(asked.stats.dead_letters, 'dead letter')}</b>`}. Subscriptions stay pending until a queue of this name exists again.</p>
+      <${Dependents} name=${asked?.name} queues=${queues} />
     <//>`;
+}
+
+/** The queues whose settings name this one. */
+function Dependents({name, queues}) {
+  return ['outcome_queue', 'dead_letter_queue'].map(key => {
+    const names = queues.filter(queue => name !== undefined && queue[key] === name).map(queue => queue.name);
+    return names.length > 0 && html`<p key=${key} class="problem">It is the ${key} of ${names.join(', ')}. Change that setting too.</p>`;
+  });
 }
 
 function QueueList({queues, history, view, setView, add}) {
@@ -231,7 +241,8 @@ function Settings({queue}) {
     <section class="card settings">
       <h2>Settings</h2>
       <dl class="fields">
-        ${rows.map(([key, value]) => html`<div key=${key}><dt>${key}</dt><dd>${String(value)}</dd></div>`)}
+        ${rows.map(([key, value]) => html`<div key=${key}><dt>${key}</dt><dd>${key.endsWith('_queue') && queue[key]
+          ? html`<a href=${addressOf.queue(value)}>${value}</a>` : String(value)}</dd></div>`)}
       </dl>
     </section>`;
 }
