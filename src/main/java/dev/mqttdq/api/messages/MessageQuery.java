@@ -27,7 +27,7 @@ record MessageQuery(
         @Nullable String cursor) {
 
     String stateName() {
-        return StringUtils.hasLength(state) ? state : "waiting";
+        return state == null || state.isEmpty() ? "waiting" : state;
     }
 
     Set<MessageState> states() {
@@ -77,7 +77,9 @@ record MessageQuery(
         /** Parses a time by the message clock, which omits steps of the system clock. */
         private static long stamp(String name, @Nullable String text, long absent, MessageClock clock) {
             try {
-                return StringUtils.hasLength(text) ? clock.toStamp(TimeSyntax.time(text, Instant.now(), null)) : absent;
+                return text == null || text.isEmpty()
+                        ? absent
+                        : clock.toStamp(TimeSyntax.time(text, Instant.now(), null));
             } catch (IllegalArgumentException e) {
                 throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " " + e.getMessage(), e);
             } catch (ArithmeticException e) {
