@@ -93,6 +93,9 @@ public final class DrainPace {
      */
     public synchronized void sample(boolean draining, long nowNanos) {
         double seconds = (nowNanos - sampledAtNanos) / 1e9;
+        if (seconds <= 0) {
+            return;
+        }
         long input = received.getAsLong() - receivedAtSample;
         sampledAtNanos = nowNanos;
         receivedAtSample += input;

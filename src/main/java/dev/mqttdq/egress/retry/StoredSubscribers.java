@@ -61,6 +61,9 @@ public final class StoredSubscribers {
     private final RepeatedWarning failures;
     private volatile Table table;
 
+    /** Keeps a hung volume from collecting one thread for each save. */
+    private volatile boolean saving;
+
     // These belong to the caller of saveIfDue.
     private long nextOutageSaveNanos;
     private long nextConnectedSaveNanos;
@@ -120,14 +123,21 @@ public final class StoredSubscribers {
     public void saveIfDue(boolean connected) {
         long now = nanoTime.getAsLong();
         long due = connected ? nextConnectedSaveNanos : nextOutageSaveNanos;
-        if (now - due < 0 || table.isSaved()) {
+        if (saving || now - due < 0 || table.isSaved()) {
             return;
         }
         if (!connected) {
             nextOutageSaveNanos = now + OUTAGE_INTERVAL_NANOS;
         }
         nextConnectedSaveNanos = now + CONNECTED_INTERVAL_NANOS;
-        blockingTasks.execute(this::save);
+        saving = true;
+        blockingTasks.execute(() -> {
+            try {
+                save();
+            } finally {
+                saving = false;
+            }
+        });
     }
 
     /** Blocks, unless nothing has changed. After a failure, the next call tries again. */
