@@ -33,7 +33,7 @@ class StrayTopicIT {
                     remotes.cloud.server = "%s"
                     bridges.up {
                       remote = cloud, filter_topic = "p/#", remote_topic = "p/${topic.2}/${topic.3}"
-                      pool_size = 1, buffer_pool_size = 1, queue.dead_letter_bytes = 64KB
+                      pool_size = 1, buffer_pool_size = 1, queue.dead_letter_bytes = 64KB, max_publish_rate = 0
                     }
                     """.formatted(local.address(), remote.address());
             try (ServiceProcess service = ServiceProcess.builder("stray", directory.resolve("data"))

@@ -239,7 +239,7 @@ class EmqxScenariosTest {
         local.maxQueueLength = 2_000;
         cloud.maxInflight = 1_000;
         cloud.maxAwaitingRelease = limit;
-        site.start(UP + "bridges.up { pool_size = 1, max_inflight = 1000 }\n" + setting);
+        site.start(UP + "bridges.up { pool_size = 1, max_inflight = 1000, max_publish_rate = 0 }\n" + setting);
         site.pause("up", true);
         publish(2_000, 2, false);
         site.run();

@@ -33,7 +33,7 @@ public final class SlowSource implements AutoCloseable {
                 defaults = v2
                 remotes.cloud.server = "%s"
                 bridges.up { source = listener, remote = cloud, filter_topic = "devices/#", remote_topic = "${topic}"
-                  buffer_pool_size = 1, pool_size = 1 }
+                  buffer_pool_size = 1, pool_size = 1, max_publish_rate = 0 }
                 listener { port = %d, allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["#"] }] }
                 """.formatted(remote.address(), listenerPort);
     }

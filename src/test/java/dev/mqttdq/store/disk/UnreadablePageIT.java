@@ -86,6 +86,7 @@ class UnreadablePageIT {
                         local.server = "%s"
                         remotes.cloud.server = "%s"
                         bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", buffer_pool_size = 1, %s }
+                        bridges.up.max_publish_rate = 0
                         """.formatted(local.address(), link.address(), setting));
     }
 
