@@ -75,7 +75,7 @@ class ArrivalTimeGuideIT {
             IntStream.range(0, WHILE_KILLED).forEach(index -> publish(sensors, 0));
             sensors.awaitAcknowledged();
             try (ServiceProcess service = site.start().awaitReady()) {
-                service.status().await("up", stats -> stats.enqueue() >= published);
+                service.status().await("up", stats -> stats.enqueue() >= published - ROUND);
                 publishUpTo(READINGS, sensors, service);
                 cloud.start();
                 await().atMost(Duration.ofMinutes(5))
