@@ -190,21 +190,10 @@ final class QueuesCommand {
             @Parameters(index = "1..*", arity = "1..*", paramLabel = "KEY=VALUE", description = SETTINGS)
                     List<String> settings,
             @Mixin Options options) {
-        ServiceClient service = options.address.client(terminal);
-        // HttpURLConnection cannot send PATCH.
-        ObjectNode queue = (ObjectNode) service.get(path(name));
-        // The defaults for workers would override those for devices.
-        if (settings.contains("consumers=devices")
-                && !queue.path("consumers").asString("").equals("devices")) {
-            if (queue.path("ack_timeout").asLong(0) == 0) {
-                queue.remove("ack_timeout");
-            }
-            if (queue.path("max_deliveries").asInt(-1) == -1) {
-                queue.remove("max_deliveries");
-            }
-        }
-        apply(settings, queue);
-        report(options, service.send("PUT", path(name), Json.line(queue)), "Updated queue " + name);
+        ObjectNode changes = Json.object();
+        apply(settings, changes);
+        JsonNode updated = options.address.client(terminal).patch(path(name), Json.line(changes));
+        report(options, updated, "Updated queue " + name);
     }
 
     /** Values stay text, which the service converts as it does for properties. */

@@ -51,6 +51,7 @@ class MonitoringFilesIT {
             "--mqtt-dq.bridges.no-directory.remote=cloud",
             "--mqtt-dq.bridges.no-directory.filter_topic=a",
             "--mqtt-dq.bridges.no-directory.batch.topic=batches/a",
+            "--mqtt-dq.bridges.no-directory.batch.receipts=false",
             "--mqtt-dq.bridges.no-directory.remote_topic=fwd/a"
         };
         try (RunningService service = new RunningService(data, another)) {

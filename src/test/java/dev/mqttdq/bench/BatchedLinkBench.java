@@ -47,10 +47,9 @@ final class BatchedLinkBench {
             .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
 
     private static final String CONFIG = """
-            defaults = v2
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
-            bridges.bulk { remote = far, filter_topic = "#", exclude_topic = alarm, remote_topic = "${topic}", batch.topic = "batches/site" }
+            bridges.bulk { remote = far, filter_topic = "#", exclude_topic = alarm, remote_topic = "${topic}", batch { topic = "batches/site", receipts = false } }
             """;
     private static final String ALARM_BRIDGE =
             "bridges.alarms { remote = far, filter_topic = alarm, remote_topic = alarm, priority = 9 }";

@@ -53,7 +53,6 @@ final class DirectBench {
                 ServiceProcess service = ServiceProcess.builder("direct-bench", directory.resolve("data"))
                         .program(Launch.java(List.of("-Xmx256m")))
                         .config("""
-                        defaults = v2
                         remotes.far.server = "%s"
                         bridges.up { source = listener, remote = far, filter_topic = "devices/#", remote_topic = "fwd/${topic}" }
                         listener { port = %d, allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["#"] }] }

@@ -221,7 +221,6 @@ final class FlappingLinkBench {
                 ServiceProcess service = ServiceProcess.builder("flapping-bench", data)
                         .jvmOption("-Xmx2g")
                         .config("""
-                                defaults = v2
                                 local.server = "%s"
                                 remotes.hub.server = "%s"
                                 bridges.hub {

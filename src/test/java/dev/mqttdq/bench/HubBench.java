@@ -75,7 +75,6 @@ final class HubBench {
                     ServiceProcess service = ServiceProcess.builder("hub-bench", data)
                             .jvmOption("-XX:TieredStopAtLevel=4")
                             .config("""
-                                    defaults = v2
                                     local.server = "%s"
                                     remotes.cloud.server = "%s"
                                     bridges.sites { %s }

@@ -35,7 +35,6 @@ final class LinkBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int PHASE_SECONDS = Scale.of(10, 1);
     private static final String CONFIG = """
-            defaults = v2
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
             bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }

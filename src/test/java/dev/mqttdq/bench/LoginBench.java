@@ -67,7 +67,6 @@ public final class LoginBench {
         // The service caches by user, so a common hash saves it nothing.
         String hash = new BCryptPasswordEncoder().encode(LoginSwarm.PASSWORD);
         return """
-                defaults = v2
                 remotes.far.server = "%s"
                 bridges.up { source = listener, remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }
                 listener { address = "127.0.0.1", rules = [{ allow = true, publish = true, topics = ["devices/#"] }] }

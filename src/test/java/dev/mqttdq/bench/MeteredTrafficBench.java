@@ -33,7 +33,6 @@ final class MeteredTrafficBench {
     private static final Duration QUIET = Duration.ofSeconds(Scale.of(15, 2));
 
     private static final String CONFIG = """
-            defaults = v2
             local { server = "%s" }
             remotes.far { server = "127.0.0.1:%d", ssl { enable = true, verify = verify_peer, cacertfile = "%s" } }
             bridges.up { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }

@@ -145,7 +145,7 @@ final class ReconnectStormBench {
     private ServiceProcess service(int site, Mosquitto local) {
         return ServiceProcess.builder("storm-bench-" + site, directory.resolve("site-" + site))
                 .property("mqtt-dq.node-name", "site")
-                .config("defaults = v2\nlocal.server = \"%s\"\n".formatted(local.address())
+                .config("local.server = \"%s\"\n".formatted(local.address())
                         + uplinks(true, site).map(this::configuration).collect(Collectors.joining()))
                 .start();
     }

@@ -80,7 +80,6 @@ final class SlowFlushBench {
                         .collect(Collectors.joining())
                 + """
                 bridges.interval.queue.commit_interval = 1s
-                defaults = v2
                 remotes.far.server = "%s"
                 listener { port = %d, allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["#"] }] }
                 """.formatted(remote.address(), port);

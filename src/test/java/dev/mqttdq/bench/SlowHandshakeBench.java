@@ -62,7 +62,6 @@ final class SlowHandshakeBench {
                 try (ServiceProcess service = launch.applyTo(
                                 ServiceProcess.builder("handshakes-" + launch, directory.resolve(launch.name())))
                         .config("""
-                                defaults = v2
                                 queues.declare.commands { source = listener, topic_filter = "devices/#" }
                                 listener { address = "127.0.0.1", port = %d, password_file = "%s" }
                                 listener.ssl { certfile = "%s", keyfile = "%s" }

@@ -101,7 +101,8 @@ class LateDataIT {
 
     @Test
     void verifyRecognizesWrappedMessagesInBatches() {
-        try (ServiceProcess service = start("batch.topic = batches, arrival_field = time, arrival_wrap = values")) {
+        try (ServiceProcess service =
+                start("batch.topic = batches, batch.receipts = false, arrival_field = time, arrival_wrap = values")) {
             JsonNode result = service.status().post("/bridges/up/verify?topic=plant/probe", "");
 
             assertThat(result.path("outcome").asString()).as("%s", result).isEqualTo("verified");
@@ -180,7 +181,6 @@ class LateDataIT {
 
     private String configuration(String settings) {
         return """
-                defaults = v2
                 local.server = "%s"
                 remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
                 bridges.up { remote = cloud, filter_topic = "plant/#", remote_topic = "${topic}" }

@@ -34,7 +34,6 @@ class OneConnectionPerLoginIT {
             remote.start();
             ServiceProcess.Builder builder = ServiceProcess.builder("one-login", directory.resolve("data"))
                     .config("""
-                            defaults = v2
                             local.server = "%s"
                             remotes.cloud { server = "127.0.0.1:%d", username = site, max_reconnect_delay_s = 2 }
                             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }

@@ -132,7 +132,6 @@ class OneLocalConnectionIT {
 
     private String configuration(String more) {
         return """
-                defaults = v2
                 local { server = "127.0.0.1:%d", username = site }
                 remotes.cloud.server = "%s"
                 bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }

@@ -75,11 +75,17 @@ class HardenedServiceIT {
     }
 
     private void createsQueuesAndDeletesMessages(Publisher publisher) {
-        assertThat(run(ExitCode.OK, "queues create state state/#"))
-                .contains("is_lastvalue=false", "Created queue state (last-value, source local).");
-        assertThat(run(ExitCode.OK, "queues create jobs jobs/# is_lastvalue=false"))
+        assertThat(run(ExitCode.OK, "queues create state state/# is_lastvalue=true"))
+                .contains("Created queue state (last-value, source local).");
+        assertThat(run(ExitCode.OK, "queues create jobs jobs/#"))
                 .contains("Created queue jobs (regular, source local).")
                 .doesNotContain("last-value");
+        assertThat(run(ExitCode.OK, "queues update jobs limits.max_message_count=50"))
+                .contains("Updated queue jobs.");
+        assertThat(run(ExitCode.OK, "queues update jobs max_deliveries=3 --json"))
+                .containsPattern("max_message_count\" ?: 50");
+        assertThat(run(ExitCode.INVALID, "queues update absent max_deliveries=3"))
+                .contains("HTTP 404");
         publisher.publishEach(3, 1, "jobs/a", "jobs/b");
         await().until(() -> run(ExitCode.OK, "messages export jobs --queue").contains("Exported 6"));
 

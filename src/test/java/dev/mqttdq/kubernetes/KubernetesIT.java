@@ -46,7 +46,6 @@ class KubernetesIT {
     private static final String INVALID = "bridges.north.remote_qos = 7";
     private static final String OFFLINE = "bridges.north.remote = offline\n";
     private static final String WITH_FILES = """
-            defaults: v2
             secrets: {asFiles: true}
             extraVolumes: [{name: tls, secret: {secretName: mqtt-dq-tls}}]
             extraVolumeMounts: [{name: tls, mountPath: /tls, readOnly: true}]
@@ -428,7 +427,6 @@ class KubernetesIT {
 
     private static void bridgesInApplicationGetTheChosenDefaults(Site site) {
         Shell.write(Shell.WORK.resolve("values.yaml"), """
-                defaults: v2
                 application:
                   mqtt-dq:
                     local.server: "%s:%d"
@@ -438,7 +436,7 @@ class KubernetesIT {
         site.install(CHART);
         assertThat(site.actuator("configprops/mqtt-dq")).containsPattern("\"secure\":.*?\"verify\":\"verify_peer\"");
 
-        site.values("", "defaults: v2");
+        site.values("", "");
         Shell.run(site.documented(UPGRADE));
         await("the new bridges")
                 .until(() -> site.metrics(0)
@@ -462,7 +460,7 @@ class KubernetesIT {
 
     private static void aNewVariableIsReported(Site site) {
         site.rotate("mqtt-dq-environment", Map.of("EMQXDQ_SECOND", Traffic.ROTATED_PASSWORD));
-        site.values(bridgeWithPassword("second", "EMQXDQ_SECOND"), "defaults: v2");
+        site.values(bridgeWithPassword("second", "EMQXDQ_SECOND"), "");
 
         Shell.run(site.documented(UPGRADE));
 
@@ -520,7 +518,7 @@ class KubernetesIT {
     private static void replicasSwitchToHttps(Site site) {
         String cluster =
                 "replicaCount: 2\ncluster: {order: unordered}\napplication: {mqtt-dq: {cluster: {timeout_ms: 20000}}}\n";
-        site.values("", "defaults: v2");
+        site.values("", "");
         Shell.run(site.documented(UPGRADE));
         site.values("", cluster);
         Shell.run(site.documented(UPGRADE));

@@ -221,7 +221,7 @@ class DirectPublishingIT {
                     listener.ssl.bundle = own
                     remotes.self { server = "localhost:%d", ssl { enable = true, verify = verify_none } }
                     bridges.pack { source = listener, remote = self, filter_topic = "in/#", remote_topic = "${topic}"
-                      batch { topic = "batches/site", max_delay = 10ms } }
+                      batch { topic = "batches/site", receipts = false, max_delay = 10ms } }
                     bridges.unpack { source = listener, remote = cloud, unbatch = true, filter_topic = "batches/+"
                       strip_prefix = "batches/+/", remote_topic = "devices/${topic}" }
                     """.formatted(site.port));

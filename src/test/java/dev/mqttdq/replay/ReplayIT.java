@@ -56,7 +56,7 @@ class ReplayIT {
         local = Mosquitto.started();
         cloud = Mosquitto.started();
         config = page.blocks("hocon").get(0).replace("broker.example.com:1883", cloud.address())
-                + "defaults = v2\nlocal.server = \"" + local.address() + "\"\n"
+                + "local.server = \"" + local.address() + "\"\n"
                 + bridge("state", "remote_retain = true, queue.keep = latest, arrival_property = true")
                 + bridge("slow", "max_publish_rate = 100")
                 + bridge(
@@ -150,9 +150,9 @@ class ReplayIT {
     void remembersAcrossRestartsWhenKeepingWasTurnedOn(@TempDir Path directory) {
         ServiceProcess.Builder own = ServiceProcess.builder("replay-restart", directory.resolve("data"))
                 .inside();
-        String keeping = "defaults = v2\nlocal.server = \"%s\"\nremotes.cloud.server = \"%s\"\n"
-                        .formatted(local.address(), cloud.address())
-                + bridge("again", "priority = 0");
+        String keeping =
+                "local.server = \"%s\"\nremotes.cloud.server = \"%s\"\n".formatted(local.address(), cloud.address())
+                        + bridge("again", "priority = 0");
         for (String text : List.of(keeping + "bridges.again.queue.keep_delivered = 0", keeping)) {
             try (ServiceProcess earlier = own.config(text).start().awaitReady()) {
                 earlier.status().awaitOk("again");

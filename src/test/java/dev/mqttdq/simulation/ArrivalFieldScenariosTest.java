@@ -100,7 +100,7 @@ class ArrivalFieldScenariosTest {
     /** Each quote doubles, so 900 KB of messages would not fit into one batch that every receiver accepts. */
     @Test
     void batchesCarryTheTimeAndStayWithinTheReceiversLimit() throws InvalidBatchException {
-        site.start(WRAPPED + "bridges.up.batch { topic = batches, max_bytes = 1MB }");
+        site.start(WRAPPED + "bridges.up.batch { topic = batches, receipts = false, max_bytes = 1MB }");
 
         site.duringOutage(() -> {
             for (int i = 0; i < 30; i++) {

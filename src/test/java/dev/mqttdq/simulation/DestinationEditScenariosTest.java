@@ -31,7 +31,7 @@ class DestinationEditScenariosTest {
             bridges.up { remote = cloud, filter_topic = "data/#", remote_topic = "${topic}" }
             """;
     private static final String ROTATED = "remotes.cloud { username = site, password = rotated }\n";
-    private static final String BATCHED = "bridges.up.batch.topic = batches\n";
+    private static final String BATCHED = "bridges.up.batch { topic = batches, receipts = false }\n";
 
     /** A change of each outbound setting. */
     private static final Map<String, String> EDITS = new TreeMap<>(Map.ofEntries(
@@ -47,7 +47,7 @@ class DestinationEditScenariosTest {
             Map.entry("connect_on_demand", "bridges.up.connect_on_demand = false"),
             Map.entry("subscriber_wait_s", "bridges.up.subscriber_wait_s = 60"),
             Map.entry("ack_timeout_s", "bridges.up.ack_timeout_s = 10"),
-            Map.entry("batch.topic", "bridges.up.batch.topic = other"),
+            Map.entry("batch.topic", "bridges.up.batch { topic = other, receipts = false }"),
             Map.entry("batch.receipts", "bridges.up.batch.receipts = true")));
 
     private final List<String> sent = new ArrayList<>();

@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DrainPaceScenariosTest {
 
     private static final String PLAIN = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
 

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ExclusionScenariosTest {
 
     private static final String PLAIN = """
-            defaults = v2
             remotes.other.server = "127.0.0.1:1999"
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", queue.keep_delivered = 24h }
             """;

@@ -135,9 +135,9 @@ class FlappingLinkScenariosTest {
         "1, 2, ''",
         "2, 2, ''",
         "3, 2, ''",
-        "1, 1, batch.topic = b",
-        "2, 1, batch.topic = b",
-        "3, 1, batch.topic = b"
+        "1, 1, 'batch { topic = b, receipts = false }'",
+        "2, 1, 'batch { topic = b, receipts = false }'",
+        "3, 1, 'batch { topic = b, receipts = false }'"
     })
     void aMessageThatCutsHaveParkedIsSoonRetriedOnANewConnection(int seed, int qos, String setting) throws IOException {
         startAndFlap(seed, UP + "bridges.up { %s }".formatted(setting));
@@ -157,7 +157,7 @@ class FlappingLinkScenariosTest {
 
     /** The cuts do not wait for a connection, so one that has waited for a token gets only the time until the next. */
     @ParameterizedTest
-    @CsvSource({"25, 1, ''", "25, 1, batch.topic = b", "450, 2, ''"})
+    @CsvSource({"25, 1, ''", "25, 1, 'batch { topic = b, receipts = false }'", "450, 2, ''"})
     void liveTrafficDoesNotWaitForTokens(int latencyMillis, int qos, String setting) throws IOException {
         site.uplink = new Link(site.scheduler, site.gateway, ofMillis(latencyMillis));
         site.start(UP + "bridges.up { %s }".formatted(setting));

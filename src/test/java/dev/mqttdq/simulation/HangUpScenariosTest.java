@@ -37,7 +37,8 @@ class HangUpScenariosTest {
             """;
     private static final String DOWN =
             "bridges.down { source = cloud, remote = local, filter_topic = \"cmd/#\", remote_topic = \"${topic}\" }\n";
-    private static final String BATCHED = "bridges.up.batch { topic = batches/site, max_delay = 100ms }\n";
+    private static final String BATCHED =
+            "bridges.up.batch { topic = batches/site, receipts = false, max_delay = 100ms }\n";
 
     private static final String LARGE = "x".repeat(3_000);
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A reload of each {@link Live} setting takes effect without a reconnect. A new one fails until it has a case here. */
 class LiveSettingsTest {
     private static final String BRIDGE =
-            "defaults = v2, bridges.b { remote = cloud, filter_topic = \"d/#\", remote_topic = \"${topic}\", pool_size = 1, buffer_pool_size = 1, %s }";
+            "bridges.b { remote = cloud, filter_topic = \"d/#\", remote_topic = \"${topic}\", pool_size = 1, buffer_pool_size = 1, %s }";
 
     /** @param effect exercises the bridge, and must return false before the change and true after it */
     private record Case(String base, String change, BooleanSupplier effect) {
@@ -93,12 +93,12 @@ class LiveSettingsTest {
                 });
             case "maxDelay" ->
                 new Case(
-                        "batch.topic = batches",
+                        "batch { topic = batches, receipts = false }",
                         "batch.max_delay = 20s",
                         () -> forward(1, 1).isEmpty());
             case "maxBytes" ->
                 new Case(
-                        "batch.topic = batches",
+                        "batch { topic = batches, receipts = false }",
                         "batch.max_bytes = 1KB",
                         () -> forward(20, 400).size() > 5);
             case "writtenTotalBytes" -> new Case("queue.max_total_bytes = 512KB", () -> dropsInAnOutage("overflow", 1));

@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OrderScenariosTest {
 
     private static final String PLAIN = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "#", remote_topic = "${topic}", max_publish_rate = 0 }
             """;
 

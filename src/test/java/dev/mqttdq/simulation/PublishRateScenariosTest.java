@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PublishRateScenariosTest {
 
     private static final String UNLIMITED = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
     private static final String LIMITED = UNLIMITED + "bridges.up.max_publish_rate = 2\n";

@@ -79,7 +79,7 @@ class QueueLimitScenariosTest implements QueueSubscriptions.Subscriber {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"limits.max_message_count = 2", "limits.max_message_bytes = 25000"})
+    @ValueSource(strings = {"limits.max_message_count = 2", "limits.max_message_bytes = 25000B"})
     void aSizeLimitDropsTheOldest(String limit) {
         fill(limit, 5);
         subscribe();

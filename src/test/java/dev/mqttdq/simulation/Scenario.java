@@ -116,7 +116,7 @@ final class Scenario {
             Map.entry("max_reconnect_delay_s", List.of(2)),
             Map.entry("max_connects_per_minute", List.of(0, CONNECTS_PER_MINUTE)),
             Map.entry("max_bytes_per_second", List.of(0, "100KB")),
-            Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES)),
+            Map.entry("max_packet_size", List.of("auto", MAX_PACKET_BYTES + "B")),
             Map.entry("fallback_servers", List.of("[\"127.0.0.1:" + FALLBACK_PORT + "\"]")),
             Map.entry("primary_retry_s", List.of(20)),
             Map.entry("clientid", List.of("device-HOST")),

@@ -24,7 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SubscriberWaitScenariosTest {
 
     private static final String PLAIN = """
-            defaults = v2
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
             """;
     private static final String WAITING = PLAIN + "bridges.up.subscriber_wait_s = 120\n";
@@ -81,7 +80,12 @@ class SubscriberWaitScenariosTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "remotes.cloud.connections = 1", "bridges.up.remote_qos = 2", "bridges.up.batch.topic = b"})
+            strings = {
+                "",
+                "remotes.cloud.connections = 1",
+                "bridges.up.remote_qos = 2",
+                "bridges.up.batch { topic = b, receipts = false }"
+            })
     void aTopicThatNeverHadASubscriberIsOnlyCounted(String more) {
         startAndLoseTheRemote(PLAIN + more);
         publish("a/1", 500);

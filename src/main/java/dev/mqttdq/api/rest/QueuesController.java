@@ -8,11 +8,11 @@ import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.advice.LikelyMistakes;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
-import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.validation.MessageQueueReader;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.MessageQueues;
@@ -321,6 +321,12 @@ class QueuesController {
     ResponseEntity<Map<String, Object>> replaceAny(@RequestParam String name, HttpServletRequest request)
             throws IOException {
         return replace(name, request);
+    }
+
+    @PatchMapping(ANY_QUEUE)
+    ResponseEntity<Map<String, Object>> changeAny(@RequestParam String name, HttpServletRequest request)
+            throws IOException {
+        return change(name, request);
     }
 
     @DeleteMapping(ANY_QUEUE)

@@ -6,11 +6,21 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.Optional;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -33,7 +43,7 @@ public final class ServiceClient {
 
     private final Terminal terminal;
     private final String base;
-    private final @Nullable ServiceTrust trust;
+    private final @Nullable SSLContext trust;
 
     /** The option that names the trusted certificates. */
     public static final class CaCert {
@@ -107,6 +117,35 @@ public final class ServiceClient {
         return read(connect(method, path, Body.ofJson(body)));
     }
 
+    /** Uses {@link HttpClient}, because {@link HttpURLConnection} cannot send this method. */
+    public JsonNode patch(String path, String body) {
+        try {
+            URI uri = URI.create(base + path);
+            HttpRequest.Builder request = HttpRequest.newBuilder(uri)
+                    .method("PATCH", BodyPublishers.ofString(body))
+                    .header("Content-Type", "application/json")
+                    .timeout(Duration.ofMillis(TIMEOUT_MILLIS));
+            authorization(uri.toURL().getHost()).ifPresent(value -> request.header("Authorization", value));
+            HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+            if (trust != null) {
+                client.sslContext(trust);
+            }
+            HttpResponse<InputStream> response = client.build().send(request.build(), BodyHandlers.ofInputStream());
+            try (InputStream content = response.body()) {
+                if (response.statusCode() != HttpURLConnection.HTTP_OK) {
+                    String type = response.headers().firstValue("Content-Type").orElse(null);
+                    throw rejected(response.statusCode(), path, type, content);
+                }
+                return Json.read(content);
+            }
+        } catch (IOException | JacksonException | IllegalArgumentException e) {
+            throw unreachable(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw unreachable(e);
+        }
+    }
+
     /** Posts lines of an export. */
     public JsonNode upload(String path, byte[] lines) {
         return read(connect("POST", path, new Body("application/x-ndjson", lines)));
@@ -158,20 +197,14 @@ public final class ServiceClient {
             HttpURLConnection http =
                     (HttpURLConnection) URI.create(base + path).toURL().openConnection();
             if (trust != null && http instanceof HttpsURLConnection https) {
-                trust.applyTo(https);
+                https.setSSLSocketFactory(trust.getSocketFactory());
             }
             http.setRequestMethod(method);
             http.setConnectTimeout(TIMEOUT_MILLIS);
             http.setReadTimeout(TIMEOUT_MILLIS);
             http.setInstanceFollowRedirects(false);
             http.setRequestProperty("Accept", "*/*");
-            String password = password(http.getURL().getHost());
-            if (password != null) {
-                String credentials = terminal.variable("SPRING_SECURITY_USER_NAME", "user") + ":" + password;
-                http.setRequestProperty(
-                        "Authorization",
-                        "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8)));
-            }
+            authorization(http.getURL().getHost()).ifPresent(value -> http.setRequestProperty("Authorization", value));
             if (body != null) {
                 http.setDoOutput(true);
                 http.setRequestProperty("Content-Type", body.type());
@@ -181,6 +214,12 @@ public final class ServiceClient {
         } catch (IOException | IllegalArgumentException e) {
             throw unreachable(e);
         }
+    }
+
+    private Optional<String> authorization(String host) throws IOException {
+        return Optional.ofNullable(password(host))
+                .map(password -> terminal.variable("SPRING_SECURITY_USER_NAME", "user") + ":" + password)
+                .map(login -> "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** The generated password belongs to the service on this machine, and must not reach another server. */
@@ -208,32 +247,34 @@ public final class ServiceClient {
 
     private CommandFailure rejected(HttpURLConnection http) throws IOException {
         int status = http.getResponseCode();
+        try (InputStream error = http.getErrorStream()) {
+            return rejected(status, http.getURL().getPath(), http.getContentType(), error);
+        }
+    }
+
+    private CommandFailure rejected(int status, String path, @Nullable String type, @Nullable InputStream error)
+            throws IOException {
         if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
             return new CommandFailure(
                     ExitCode.UNREACHABLE,
                     "Authentication failed. Check SPRING_SECURITY_USER_NAME and SPRING_SECURITY_USER_PASSWORD."
                             + " For the generated password, MQTT_DQ_DATA_DIR must name the data directory, and you must be allowed to read it.");
         }
-        try (InputStream error = http.getErrorStream()) {
-            boolean explained =
-                    error != null && String.valueOf(http.getContentType()).contains("json");
-            if (error != null
-                    && !explained
-                    && new String(error.readNBytes(200), StandardCharsets.UTF_8).contains("requires TLS")) {
-                return new CommandFailure(
-                        ExitCode.UNREACHABLE,
-                        "The service at " + base + " requires TLS. Use an https:// URL, or none. " + TRUST_ADVICE);
-            }
-            String message = explained ? ": " + Json.read(error).path("message").asString("") : "";
-            boolean unknownRoute = !explained || message.endsWith("No such endpoint");
-            if (status == HttpURLConnection.HTTP_NOT_FOUND
-                    && unknownRoute
-                    && http.getURL().getPath().contains(API)) {
-                message += ". The URL must be that of the web UI's port (default 8080, not the management port),"
-                        + " without /ui/ or another path, as in --url=http://localhost:8080";
-            }
-            return new CommandFailure(ExitCode.INVALID, "The service returned HTTP " + status + message);
+        boolean explained = error != null && String.valueOf(type).contains("json");
+        if (error != null
+                && !explained
+                && new String(error.readNBytes(200), StandardCharsets.UTF_8).contains("requires TLS")) {
+            return new CommandFailure(
+                    ExitCode.UNREACHABLE,
+                    "The service at " + base + " requires TLS. Use an https:// URL, or none. " + TRUST_ADVICE);
         }
+        String message = explained ? ": " + Json.read(error).path("message").asString("") : "";
+        boolean unknownRoute = !explained || message.endsWith("No such endpoint");
+        if (status == HttpURLConnection.HTTP_NOT_FOUND && unknownRoute && path.contains(API)) {
+            message += ". The URL must be that of the web UI's port (default 8080, not the management port),"
+                    + " without /ui/ or another path, as in --url=http://localhost:8080";
+        }
+        return new CommandFailure(ExitCode.INVALID, "The service returned HTTP " + status + message);
     }
 
     private CommandFailure unreachable(Exception cause) {
@@ -242,7 +283,8 @@ public final class ServiceClient {
 
     /** Java has no exception types for most of these causes. */
     private String describe(Exception failure) {
-        String message = String.valueOf(failure.getMessage());
+        String message = Objects.requireNonNullElse(
+                failure.getMessage(), failure.getClass().getSimpleName());
         if (message.contains("PKIX path building failed")) {
             return "The certificate of the service at " + base + " is not trusted. " + TRUST_ADVICE;
         }
@@ -254,7 +296,7 @@ public final class ServiceClient {
             return "The service at " + base + " does not use TLS. Use an http:// URL; for drain, set"
                     + " MANAGEMENT_SERVER_SSL_ENABLED=false.";
         }
-        if (message.equals("Read timed out")) {
+        if (message.equals("Read timed out") || failure instanceof HttpTimeoutException) {
             return "The service at " + base + " did not respond in time. The operation may still be running.";
         }
         if (failure instanceof SSLHandshakeException) {

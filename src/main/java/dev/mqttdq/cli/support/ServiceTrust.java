@@ -3,6 +3,7 @@ package dev.mqttdq.cli.support;
 import dev.mqttdq.config.RegularFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
@@ -12,39 +13,41 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.util.ArrayList;
+import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
-import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * The certificates that a command trusts instead of Java's CAs. The service's own certificate identifies it under any
  * host name, because few certificates name localhost. Uses only the JDK, since the commands' class path lacks Spring.
  */
-record ServiceTrust(List<Certificate> certificates, SSLSocketFactory sockets) {
+final class ServiceTrust extends X509ExtendedTrustManager {
 
-    private static final Pattern BLOCK = Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*+-----END CERTIFICATE-----");
+    private final List<Certificate> certificates;
+    private final X509ExtendedTrustManager standard;
+
+    private ServiceTrust(List<Certificate> certificates) throws GeneralSecurityException, IOException {
+        this.certificates = certificates;
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        for (Certificate certificate : certificates) {
+            store.setCertificateEntry(Integer.toString(store.size()), certificate);
+        }
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(store);
+        standard = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+    }
 
     /** @throws CommandFailure if the file is unreadable or has no certificate */
-    static ServiceTrust load(String file) {
+    static SSLContext load(String file) {
         try {
-            List<Certificate> certificates = read(Path.of(file));
-            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            for (Certificate certificate : certificates) {
-                store.setCertificateEntry(Integer.toString(store.size()), certificate);
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(store);
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, trust.getTrustManagers(), null);
-            return new ServiceTrust(certificates, context.getSocketFactory());
+            context.init(null, new TrustManager[] {new ServiceTrust(read(Path.of(file)))}, null);
+            return context;
         } catch (IOException | GeneralSecurityException | InvalidPathException e) {
             String cause = e instanceof AccessDeniedException ? file + ": permission denied" : e.getMessage();
             throw new CommandFailure(
@@ -55,30 +58,61 @@ record ServiceTrust(List<Certificate> certificates, SSLSocketFactory sockets) {
     }
 
     private static List<Certificate> read(Path file) throws IOException, CertificateException {
-        CertificateFactory factory = CertificateFactory.getInstance("X.509");
-        List<Certificate> certificates = new ArrayList<>();
-        Matcher block = BLOCK.matcher(new String(RegularFile.read(file), StandardCharsets.ISO_8859_1));
-        while (block.find()) {
-            byte[] pem = block.group().getBytes(StandardCharsets.ISO_8859_1);
-            certificates.add(factory.generateCertificate(new ByteArrayInputStream(pem)));
+        byte[] pem = RegularFile.text(file).strip().getBytes(StandardCharsets.UTF_8);
+        String problem = file + " contains no PEM certificate, or also a private key";
+        List<Certificate> certificates;
+        try {
+            certificates = List.copyOf(
+                    CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(pem)));
+        } catch (CertificateException e) {
+            throw new CertificateException(problem, e);
         }
         if (certificates.isEmpty()) {
-            throw new CertificateException(file + " contains no PEM certificate");
+            throw new CertificateException(problem);
         }
         return certificates;
     }
 
-    void applyTo(HttpsURLConnection https) {
-        https.setSSLSocketFactory(sockets);
-        // Java calls this only for a valid chain that does not name the host.
-        https.setHostnameVerifier((host, session) -> isPinned(session));
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        if (!certificates.contains(chain[0])) {
+            standard.checkServerTrusted(chain, authType, socket);
+        }
     }
 
-    private boolean isPinned(SSLSession session) {
-        try {
-            return certificates.contains(session.getPeerCertificates()[0]);
-        } catch (SSLPeerUnverifiedException e) {
-            return false;
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        if (!certificates.contains(chain[0])) {
+            standard.checkServerTrusted(chain, authType, engine);
         }
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        standard.checkServerTrusted(chain, authType);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        checkClientTrusted(chain, authType);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        checkClientTrusted(chain, authType);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        throw new CertificateException("A command accepts no connections");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return standard.getAcceptedIssuers();
     }
 }

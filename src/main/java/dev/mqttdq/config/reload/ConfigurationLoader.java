@@ -1,6 +1,8 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.advice.FilterMistakes;
+import dev.mqttdq.config.advice.LikelyMistakes;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -20,8 +22,6 @@ import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.config.source.SpringSettings;
 import dev.mqttdq.config.source.StartupProperties;
 import dev.mqttdq.config.validation.ConfigurationRules;
-import dev.mqttdq.config.validation.FilterMistakes;
-import dev.mqttdq.config.validation.LikelyMistakes;
 import dev.mqttdq.config.value.VariableReference;
 import java.io.File;
 import java.nio.file.Path;

@@ -547,8 +547,6 @@ public final class ConfigurationRules {
         }
         check(queues.options().autoCreate(), "queues.auto_create", findings);
         OutcomeRules.check(queues.declared(), findings);
-        LikelyMistakes.ofTemplate(queues.options().autoCreate(), queues)
-                .forEach(warning -> findings.warn("queues." + warning));
         queues.listener().users().forEach((name, password) -> {
             if (password.value().startsWith("{noop}")) {
                 findings.warn(SettingsTree.item("queues.listener.users", name)
@@ -569,7 +567,6 @@ public final class ConfigurationRules {
                             checkCommonPrefix(source);
                         }
                     });
-            LikelyMistakes.ofSettings(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
         });
     }
 

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** The rules for the listener's TLS settings, passwords and place among the brokers. */
-final class ListenerRules {
+public final class ListenerRules {
 
     private static final String SSL = Listener.KEY + ".ssl";
     private static final Set<Integer> TLS_PORTS = Set.of(443, 8883, 8884);
@@ -83,7 +83,7 @@ final class ListenerRules {
     }
 
     /** Whether a connection to this broker reaches the listener, as far as is known without a DNS lookup. */
-    static boolean isListener(Configuration configuration, BrokerSettings broker) {
+    public static boolean isListener(Configuration configuration, BrokerSettings broker) {
         return ListenerResources.opens(configuration)
                 && configuration.queues().listener().endpoints().stream()
                         .anyMatch(endpoint -> broker.servers().stream().anyMatch(server -> reaches(server, endpoint)));

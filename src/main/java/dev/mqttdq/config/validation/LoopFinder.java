@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * Topics are traced through filters, exclusions, prefixes and templates; a bridge with a hop limit or a site name
  * breaks a loop. Forwarding between brokers outside the configuration is not visible here.
  */
-final class LoopFinder {
+public final class LoopFinder {
 
     private static final int SAMPLE_ROUNDS = 20;
 
@@ -89,7 +89,7 @@ final class LoopFinder {
                 && Objects.equals(bridge.site(), next.site());
     }
 
-    static boolean areOne(BrokerSettings broker, BrokerSettings other) {
+    public static boolean areOne(BrokerSettings broker, BrokerSettings other) {
         ServerAddress address = broker.address();
         ServerAddress otherAddress = other.address();
         return broker.key().equals(other.key())

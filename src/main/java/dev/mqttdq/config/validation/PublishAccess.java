@@ -100,7 +100,7 @@ public final class PublishAccess {
     }
 
     /** The topics that a rule can match, for any client. */
-    static Stream<FilterLevels> topics(Rule rule) {
+    public static Stream<FilterLevels> topics(Rule rule) {
         return rule.topics().stream().map(ClientPlaceholders::forAnyClient).map(FilterLevels::new);
     }
 }

@@ -12,16 +12,16 @@ import java.util.stream.Stream;
  * A set of topics, such as the output of a template for all topics of a filter. Its levels are those of a filter,
  * except that {@code #} may appear at any position and matches any number of levels.
  */
-record TopicPattern(List<String> levels) {
+public record TopicPattern(List<String> levels) {
 
     private static final String ALL = "#";
     private static final String ONE = "+";
 
-    TopicPattern {
+    public TopicPattern {
         levels = List.copyOf(levels);
     }
 
-    static TopicPattern of(TopicFilter filter) {
+    public static TopicPattern of(TopicFilter filter) {
         // A topic has at least one level.
         return filter.value().equals(ALL)
                 ? new TopicPattern(List.of(ONE, ALL))
@@ -40,7 +40,7 @@ record TopicPattern(List<String> levels) {
     }
 
     /** These topics as a bridge publishes them. A level that is concatenated with other text may become a wildcard. */
-    List<TopicPattern> through(BridgeSettings bridge, int longest) {
+    public List<TopicPattern> through(BridgeSettings bridge, int longest) {
         List<String> published = bridge.batch().topic() != null
                 ? List.of(bridge.batch().topic())
                 : bridge.remoteTopics(bridge.unbatch() ? this + "/+/#" : toString());
@@ -60,7 +60,7 @@ record TopicPattern(List<String> levels) {
     }
 
     /** The subset of these topics that a filter matches. */
-    List<TopicPattern> matching(TopicFilter filter) {
+    public List<TopicPattern> matching(TopicFilter filter) {
         List<String> wanted = of(filter).levels;
         boolean hidden = levels.get(0).startsWith("$") && !levels.get(0).equals(wanted.get(0));
         return hidden

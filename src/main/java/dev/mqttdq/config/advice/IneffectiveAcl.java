@@ -1,4 +1,4 @@
-package dev.mqttdq.config.validation;
+package dev.mqttdq.config.advice;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.ValidationReport;
@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
+import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.TopicFilter;

@@ -1,4 +1,4 @@
-package dev.mqttdq.config.validation;
+package dev.mqttdq.config.advice;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.value.ClientPlaceholders;

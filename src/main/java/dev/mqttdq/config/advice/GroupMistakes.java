@@ -1,4 +1,4 @@
-package dev.mqttdq.config.validation;
+package dev.mqttdq.config.advice;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.ValidationReport;
@@ -6,6 +6,10 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.validation.ListenerRules;
+import dev.mqttdq.config.validation.LoopFinder;
+import dev.mqttdq.config.validation.PublishAccess;
+import dev.mqttdq.config.validation.TopicPattern;
 import dev.mqttdq.config.value.ClientPlaceholders;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;

@@ -1,4 +1,4 @@
-package dev.mqttdq.config.validation;
+package dev.mqttdq.config.advice;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.ValidationReport;

@@ -1,4 +1,4 @@
-package dev.mqttdq.config.validation;
+package dev.mqttdq.config.advice;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
@@ -41,14 +41,14 @@ public final class LikelyMistakes {
             warnOfRemoteTopic(path + ".remote_topic", bridge, findings);
             warnOfOldProtocol(configuration, bridge, findings);
         }
-        configuration
-                .queues()
-                .declared()
-                .forEach((name, queue) -> FilterMistakes.check(
-                        SettingsTree.item("queues.declare", name) + ".topic_filter",
-                        List.of(queue.topicFilter()),
-                        findings));
-        String address = configuration.queues().listener().address();
+        MessageQueuesSettings queues = configuration.queues();
+        ofTemplate(queues.options().autoCreate(), queues).forEach(warning -> findings.warn("queues." + warning));
+        queues.declared().forEach((name, queue) -> {
+            String path = SettingsTree.item("queues.declare", name);
+            FilterMistakes.check(path + ".topic_filter", List.of(queue.topicFilter()), findings);
+            ofSettings(queue, queues).forEach(warning -> findings.warn(path + "." + warning));
+        });
+        String address = queues.listener().address();
         if (address != null && address.matches("([^:]*|\\[.*]):\\d+")) {
             findings.warn("listener.address has a port, so the listener cannot open; move it to listener.port");
         }
@@ -87,7 +87,7 @@ public final class LikelyMistakes {
     }
 
     /** The same apart from its filter, which a declared queue shares with the bridges. */
-    static List<String> ofSettings(MessageQueueSettings queue, MessageQueuesSettings configured) {
+    private static List<String> ofSettings(MessageQueueSettings queue, MessageQueuesSettings configured) {
         ValidationReport findings = new ValidationReport();
         configured.warnings(queue).forEach(findings::warn);
         IneffectiveSettings.warn(queue, findings);
