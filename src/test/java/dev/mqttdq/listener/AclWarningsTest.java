@@ -4,16 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
-import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +23,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compares the warnings about random ACL rules with the decisions of {@link AccessControl} for every client and topic.
@@ -40,11 +36,8 @@ class AclWarningsTest {
     /** No rule mentions z. */
     private static final List<String> NAMES = List.of("a", "b", "to-a", "z");
 
-    @TempDir
-    Path directory;
-
     @Test
-    void reportsExactlyTheDenyRulesThatAnEarlierAllowRuleDefeats() throws IOException {
+    void reportsExactlyTheDenyRulesThatAnEarlierAllowRuleDefeats() {
         int defeated = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
             Configuration configuration = load(seed, CERTIFICATES);
@@ -73,7 +66,7 @@ class AclWarningsTest {
     }
 
     @Test
-    void reportsTheRulesThatMatchNoClient() throws IOException {
+    void reportsTheRulesThatMatchNoClient() {
         int unmatched = 0;
         for (int seed = 0; seed < SEEDS / 3; seed++) {
             boolean hasAccount = seed % 3 > 0;
@@ -155,11 +148,11 @@ class AclWarningsTest {
                 .collect(Collectors.joining("\n"));
     }
 
-    private Configuration load(int seed, String settings) throws IOException {
+    private Configuration load(int seed, String settings) {
         Random random = new Random(seed);
         String rules = IntStream.range(0, 6).mapToObj(any -> rule(random)).collect(Collectors.joining("\n"));
         String text = "listener { enabled = true, %s, rules = [%s] }".formatted(settings, rules);
-        return ConfigurationLoader.ofFile(Files.writeString(directory.resolve("a.conf"), text), null, name -> null);
+        return ConfigurationSources.hocon(text).loadToleratingMistakes();
     }
 
     private static String rule(Random random) {

@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
@@ -106,6 +107,11 @@ public final class ConfigurationSources {
 
     public Configuration load() {
         return loader().load(ConfigFileFormats.parse(name, text));
+    }
+
+    /** Loads as for the last good copy, whose mistakes are warnings. */
+    public Configuration loadToleratingMistakes() {
+        return loader().load(ConfigFileFormats.parse(name, text), ValidationReport.toleratingMistakes());
     }
 
     public Configuration configuration() {
