@@ -188,7 +188,7 @@ accounts:
 
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Volume size. To calculate it, see docs/production.md#disk-sizing. To change it, see
+  # Volume size. To calculate it, see docs/operations/disk.md#sizing. To change it, see
   # docs/install/kubernetes-recipes.md#resize-the-volumes
   size: 10Gi
   # Defaults to the cluster's default StorageClass.

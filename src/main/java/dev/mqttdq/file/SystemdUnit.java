@@ -15,6 +15,6 @@ public final class SystemdUnit {
     /** The instruction for adding these settings to the unit. */
     public static String dropIn(String settings) {
         return "run 'systemctl edit mqtt-dq', add " + settings
-                + " under [Service], and restart; see docs/install/systemd.md#drop-ins";
+                + " under [Service], and restart; see docs/install/systemd-recipes.md#drop-ins";
     }
 }

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.containers.wait.strategy.WaitStrategy;
 
 /** The Dockerfile's image and compose.yaml under podman. */
 @InContainerSandbox
@@ -80,20 +81,20 @@ class ImageIT {
     }
 
     @Test
-    void staysOnABacklogInTheDefaultDirectoryUntilItIsMoved() throws IOException {
+    void refusesToLeaveABacklogInTheDefaultDirectoryUntilItIsMoved() throws IOException {
         run("install -d -o 10001 /run/moved");
         try (GenericContainer<?> service = service("earlier:/data", "/run/moved:/srv/queue")) {
             queueABacklogAndKill(service);
-            service.withEnv("MQTT_DQ_DATA_DIR", "/srv/queue").start();
-            assertThat(exec(service, "mqtt-dq status || true"))
-                    .contains("the data directory stays /data until you move its content to /srv/queue");
+            service.withEnv("MQTT_DQ_DATA_DIR", "/srv/queue")
+                    .waitingFor(logging("names /srv/queue, but the messages are in /data"))
+                    .start();
 
-            String move = documented("CHANGELOG.md", "docker stop")
+            String move = documented("docs/install/upgrade-early-releases.md", "docker stop")
                     .replace("docker ", "podman ")
-                    .replace("mqtt-dq:0.6.0", image);
+                    .replaceFirst("mqtt-dq:[\\d.]+", image);
             run("podman rename \"$1\" mqtt-dq\n" + move, service.getContainerId());
             service.stop();
-            service.start();
+            service.waitingFor(logging(STARTED)).start();
 
             assertBacklogArrives();
             assertThat(service.getLogs()).contains("messages in /srv/queue").doesNotContain("#data-directory");
@@ -246,7 +247,11 @@ class ImageIT {
                         "--mqtt-dq.bridges.up.remote=cloud",
                         "--mqtt-dq.bridges.up.filter-topic=devices/#",
                         "--mqtt-dq.bridges.up.remote-topic=${topic}")
-                .waitingFor(Wait.forLogMessage("(?s).*" + STARTED + ".*", 1).withStartupTimeout(START_TIMEOUT));
+                .waitingFor(logging(STARTED));
+    }
+
+    private static WaitStrategy logging(String text) {
+        return Wait.forLogMessage("(?s).*" + text + ".*", 1).withStartupTimeout(START_TIMEOUT);
     }
 
     /** Leaves the remote unreachable, and removes the container with its anonymous volumes. */

@@ -177,7 +177,7 @@ class PackagesIT {
 
         run(
                 0,
-                ManualPage.read(Path.of("docs/install/systemd.md"))
+                ManualPage.read(Path.of("docs/install/systemd-recipes.md"))
                         .section("Permissions")
                         .blocks("sh")
                         .get(0));
@@ -264,7 +264,7 @@ class PackagesIT {
             assertThat(cloud.log()).containsPattern(" as dq-[0-9a-f]{8}-to-cloud-0 \\(p5");
         }
         assertThat(run(0, "cat /etc/mqtt-dq/bridges.conf"))
-                .contains("defaults = v2", "remote-secret", "\nlistener.address = \"127.0.0.1\"");
+                .contains("remote-secret", "\nlistener.address = \"127.0.0.1\"");
         // The kernel lists 127.0.0.1 as 0100007F, and the state LISTEN as 0A.
         for (int port : ports) {
             assertThat(run(0, "cat /proc/net/tcp*")).containsPattern("0100007F:%04X 0+:0000 0A".formatted(port));

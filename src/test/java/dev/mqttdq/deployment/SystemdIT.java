@@ -131,7 +131,7 @@ class SystemdIT {
         awaitJournal("warning", "ReadWritePaths=");
         assertThat(guest("mqtt-dq status || true")).contains("PrivateDevices=no");
 
-        String dropIn = ManualPage.read(Path.of("docs/install/systemd.md")).blocks("ini").stream()
+        String dropIn = ManualPage.read(Path.of("docs/install/systemd-recipes.md")).blocks("ini").stream()
                 .filter(block -> block.contains("[Service]"))
                 .collect(Collectors.joining());
         guest("groupadd --system tss");

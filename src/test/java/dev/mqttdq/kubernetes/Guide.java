@@ -27,8 +27,8 @@ final class Guide implements AutoCloseable {
         values = ManualPage.read(Path.of("docs/install/kubernetes.md"))
                 .blocks("yaml")
                 .get(0)
-                .replaceAll("image:\n.*\n| *ssl.enable = true\n", "")
-                .replace("broker.example.com:8883", GuideTraffic.REMOTE)
+                .replaceAll("image:\n.*\n", "")
+                .replace("mqtts://broker.example.com", "mqtt://" + GuideTraffic.REMOTE)
                 .replace(".default.svc", "." + brokerNamespace + ".svc");
         Shell.write(Shell.WORK.resolve("values.yaml"), values);
     }
@@ -80,7 +80,7 @@ final class Guide implements AutoCloseable {
                 .blocks("hocon")
                 .get(0)
                 .replaceFirst(" *server = \"localhost:1883\"", Matcher.quoteReplacement(server))
-                .replace("broker.example.com:8883", GuideTraffic.TLS_REMOTE);
+                .replace("broker.example.com", GuideTraffic.TLS_REMOTE);
         String mount = ManualPage.read(Path.of("docs/install/kubernetes-recipes.md"))
                 .section("Private CA")
                 .blocks("yaml")

@@ -328,19 +328,20 @@ class KubernetesIT {
         // Only the example's hosts, account and topics are replaced, with those of the test's brokers.
         Shell.write(
                 Shell.WORK.resolve("bridges.conf"),
-                readme.blocks("hocon")
-                        .get(0)
-                        .replace("broker.example.com:8883", ControlPlane.HOST + ":" + Traffic.REMOTE_PORT)
-                        .replace("ssl.enable = true", "")
-                        .replace("devices/#", "+/a")
-                        .replace("site-1/", "")
-                        .replace("site-1", "site"));
+                "local.server = \"localhost:1883\"\n"
+                        + readme.blocks("hocon")
+                                .get(0)
+                                .replace(
+                                        "mqtts://broker.example.com",
+                                        "mqtt://" + ControlPlane.HOST + ":" + Traffic.REMOTE_PORT)
+                                .replace("devices/#", "+/a")
+                                .replace("site-1", "site"));
         String commands = """
                 sed 's/localhost/%s/' bridges.conf > cluster.conf
                 kubectl create namespace readme
                 kubectl -n readme create secret generic mqtt-dq-environment \\
                   --from-literal=EMQXDQ_CLOUD_PASSWORD="$EMQXDQ_CLOUD_PASSWORD"
-                helm install mqtt-dq helm/mqtt-dq -n readme --set defaults=v2,secrets.generateLogin=true \\
+                helm install mqtt-dq helm/mqtt-dq -n readme --set secrets.generateLogin=true \\
                   --set-file config=cluster.conf --wait
                 """.formatted(ControlPlane.HOST);
 

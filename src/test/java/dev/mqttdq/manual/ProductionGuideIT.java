@@ -3,7 +3,7 @@ package dev.mqttdq.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.typesafe.config.ConfigFactory;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
@@ -47,7 +47,7 @@ class ProductionGuideIT {
         Matcher days = Pattern.compile("persistent_client_expiration (\\d+)d").matcher(BROKER.text());
         assertThat(days.find()).isTrue();
 
-        assertThat(ConfigFactory.parseString(PRODUCTION.blocks("hocon").get(0)).getLong("local.session_expiry_s"))
+        assertThat(BrokerSettings.defaultSessionExpiry(false).toSeconds())
                 .isBetween(
                         Duration.ofDays(3).toSeconds(),
                         Duration.ofDays(Long.parseLong(days.group(1))).toSeconds());
@@ -82,6 +82,14 @@ class ProductionGuideIT {
                         .contains("Verified: devices/verify -> site-1/devices/verify", "Status: ok")
                         .containsPattern("1 +2500 +2500")
                         .doesNotContain("Warning");
+                service.status().awaitOk("commands");
+                assertThat(run(service, """
+                        device() { mosquitto_sub -p %d -u device -P %s -i door -c -q 1 -t 'commands/#' -v "$@"; }
+                        device -E
+                        mosquitto_pub -p %d -u app -P %2$s -q 1 -t site-1/commands/open -m now
+                        device -C 1
+                        """.formatted(local.port(), PASSWORD, cloud.port())))
+                        .isEqualTo("commands/open now\n");
                 service.terminate();
                 run(service, steps[1].replace("mosquitto_pub", "mosquitto_pub -p " + local.port()));
             }
@@ -187,7 +195,7 @@ class ProductionGuideIT {
         Mosquitto local = Mosquitto.builder()
                 .user("mqtt-dq", PASSWORD)
                 .user("device", PASSWORD)
-                .acl(acl(BROKER, "user device", "topic write devices/#"))
+                .acl(acl(BROKER, "user device", "topic write devices/#", "topic read commands/#"))
                 .persistence()
                 .lines(brokerSettings("mosquitto").toArray(String[]::new))
                 .lines(brokerSettings("QoS 0").toArray(String[]::new))
@@ -201,7 +209,7 @@ class ProductionGuideIT {
                 .tls(authority.issue("localhost"))
                 .user("site-1", PASSWORD)
                 .user("app", PASSWORD)
-                .acl(acl(PRODUCTION, "user app", "topic read site-1/#"))
+                .acl(acl(PRODUCTION, "user app", "topic read site-1/#", "topic write site-1/commands/#"))
                 .persistence()
                 .lines(settings.toArray(String[]::new))
                 .build();
@@ -223,7 +231,7 @@ class ProductionGuideIT {
                 .blocks("hocon")
                 .get(0)
                 .replace("localhost:1883", local.address())
-                .replace("broker.example.com:8883", "localhost:" + cloud.tlsPort())
+                .replace("broker.example.com", "localhost:" + cloud.tlsPort())
                 .replace("/etc/mqtt-dq/ca.crt", authority.certificate().toString());
     }
 

@@ -49,12 +49,13 @@ class TutorialsIT {
                         .build();
                 UserShell shell = new UserShell(directory, portVariables())) {
             cloud.start();
-            ports.put("1883", local.port());
-            ports.put("8883", cloud.tlsPort());
             ManualPage page = withFreePorts("README.md");
             Files.writeString(
                     directory.resolve("bridges.conf"),
-                    page.blocks("hocon").get(0).replace("broker.example.com", "localhost"));
+                    at(local)
+                            + page.blocks("hocon")
+                                    .get(0)
+                                    .replace("broker.example.com", "localhost:" + cloud.tlsPort()));
             String subscribe = "mosquitto_sub -p %d -u site-1 -P your-password -i reader -c -q 1 -t '#' -v "
                     .formatted(cloud.port());
             shell.run(subscribe + "-E");
@@ -63,12 +64,17 @@ class TutorialsIT {
             awaitMetric("mqtt_dq_bridge_local_connected", 1);
             shell.run("mosquitto_pub -p " + local.port() + " -q 1 -t devices/7 -m 21.5");
 
-            assertThat(shell.run(subscribe + "-C 1")).isEqualTo("site-1/devices/7 21.5\n");
-            ManualPage stack = ManualPage.read(Path.of("README.md")).section("Stack");
-            String exports = page.blocks("sh").get(1).replaceAll("(?m)^(?!export ).*\n", "");
-            assertThat(shell.run(exports + stack.blocks("sh").get(0).replace("8081", "" + managementPort)))
+            assertThat(shell.run(subscribe + "-C 1")).isEqualTo("devices/7 21.5\n");
+            ManualPage stack =
+                    ManualPage.read(Path.of("docs/internals/spring.md")).section("Integration graph");
+            assertThat(shell.run(stack.blocks("sh").get(0).replace("8081", "" + managementPort)))
                     .isEqualToIgnoringWhitespace(stack.blocks("text").get(0));
         }
+    }
+
+    /** The README relies on the default port, which a test cannot take. */
+    private static String at(Mosquitto local) {
+        return "local.server = \"" + local.address() + "\"\n";
     }
 
     /** Returns a command that makes the JVM trust a CA, as it trusts that of a public broker. */
@@ -88,7 +94,8 @@ class TutorialsIT {
             ports.put("1883", local.port());
             ManualPage page = withFreePorts("README.md");
             Files.writeString(
-                    directory.resolve("queues.conf"), page.blocks("hocon").get(1));
+                    directory.resolve("queues.conf"),
+                    at(local) + page.blocks("hocon").get(1));
 
             shell.startJobs(page.blocks("sh").get(1).replace("bridges.conf", "queues.conf"));
             awaitMetric("mqtt_dq_queue_local_connected", 1);

@@ -27,7 +27,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * The settings of one bridge, including its remote. A bridge whose settings stay equal needs no rebuild.
  *
  * @param name its key in {@code bridges}
- * @param enable Whether the bridge runs. Disabling it purges its queue.
+ * @param enable Whether the bridge runs. Disabling it sets its queue aside as an orphan, and ends its session.
  * @param renamedFrom The bridge's previous name. It takes over the backlog on disk and the session at the source.
  * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>.
  * @param remote The broker to forward to: a name in <code>remotes</code>, or {@code local} if that is not the

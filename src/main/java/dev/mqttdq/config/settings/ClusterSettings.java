@@ -15,8 +15,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param peers REST API address ({@code host:port}) of every instance, including this one. The list determines queue
  *     owners and must be identical on all instances. If empty, Spring Cloud's discovery client looks up the service
  *     {@code spring.application.name}.
- * @param secret Shared secret that authenticates peers. It grants access to status and message queues. If empty
- *     (deprecated), peers use the API credentials and each instance keeps its own share of every queue.
+ * @param secret Shared secret that authenticates peers. It grants access to status and message queues. A cluster
+ *     requires it.
  * @param timeout Timeout for responses from peers, in milliseconds.
  * @param shareGroup Group name of the shared subscriptions.
  */
