@@ -36,6 +36,10 @@ class AnnouncedChangesIT {
 
     private static final int BRIDGES = 13;
     private static final int PAYLOAD = 1_000;
+
+    /** A count says "about": it assumes equal sizes, and an interval can end between two messages of each topic. */
+    private static final int ESTIMATE_ERROR = 4;
+
     private static final String HASH = "{bcrypt}$2a$10$0123456789012345678901uSEbUF0fL7xhEVH3l2W4Zd5kM3hJ5bC";
 
     @TempDir
@@ -162,7 +166,7 @@ class AnnouncedChangesIT {
             long excluded = announced(edit, losses, "excludes about");
             long expected = announced(edit, losses, "drops about") + excluded;
             // Closing a partition moves its journal into a file, whose overhead counts towards the limit.
-            long tolerance = edit.settings.contains("seg_bytes") && edit.settings.contains("KB") ? 30 : 1;
+            long tolerance = edit.settings.contains("seg_bytes") && edit.settings.contains("KB") ? 30 : ESTIMATE_ERROR;
             assertThat(delivered + dropped).as("settled after %s", edit).isEqualTo(edit.messages);
             boolean isWarned = announced(edit, losses, "no room beside about") > 0;
             assertThat(dropped)

@@ -8,6 +8,7 @@ import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.TestBroker;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -99,9 +100,38 @@ class AutomaticLimitsIT {
         }
     }
 
+    @Test
+    void deadLettersExceedTheirGuaranteedSizeAlsoAcrossARestart() {
+        try (TestBroker cloud = TestBroker.started()) {
+            ServiceProcess.Builder builder = ServiceProcess.builder("automatic-dead", volume.resolve("data"))
+                    .config(config("""
+                            remotes.away { server = "%s", profile = aws-iot-core }
+                            queues.declare.jobs { source = listener, topic_filter = "a/#", limits.max_message_count = 1, dead_letter_limits = true }
+                            """.formatted(cloud.address())));
+            try (ServiceProcess service = builder.start().awaitReady()) {
+                send(100);
+                awaitDeadLetters(service);
+                service.terminate();
+            }
+            try (ServiceProcess service = builder.start().awaitReady()) {
+                awaitDeadLetters(service);
+            }
+        }
+    }
+
+    private static void awaitDeadLetters(ServiceProcess service) {
+        await().untilAsserted(() -> {
+            assertThat(service.bridge("a").path("dead_letters").asLong()).isEqualTo(100);
+            assertThat(ServiceProcess.parse(service.queues().send("GET", "/queue/jobs", ""))
+                            .at("/stats/dead_letters")
+                            .asLong())
+                    .isEqualTo(99);
+        });
+    }
+
     private String config(String more) {
         return """
-                listener { port = %d, allow_anonymous = true }
+                listener { port = %d, allow_anonymous = true, rules = [{ allow = true, publish = true, topics = ["#"] }] }
                 remotes.away.server = "127.0.0.1:1"
                 bridges.a { source = listener, remote = away, filter_topic = "a/#", remote_topic = "${topic}", queue.base_dir = "%2$s" }
                 bridges.b { source = listener, remote = away, filter_topic = "b/#", remote_topic = "${topic}", queue.base_dir = "%2$s" }
