@@ -300,7 +300,10 @@ final class LossForecast implements ConfigurationListener {
         if (settings.queue().deadLetterBytes() == 0) {
             return "they are dropped, because queue.dead_letter_bytes is 0";
         }
-        return "they become dead letters";
+        if (settings.queue().hasAutomaticDeadLetterLimit()) {
+            return "they become dead letters";
+        }
+        return "they become dead letters, of which the oldest are dropped beyond queue.dead_letter_bytes";
     }
 
     private Optional<String> ofDestination(BridgeSettings present, BridgeSettings next) {
