@@ -8,7 +8,7 @@ const guide = page.getByRole('region', {name: 'Connect a consumer'});
 
 async function seesTheWarningAndTheRoute() {
   await page.getByRole('region', {name: 'Needs attention'}).getByText(/not an MQTT wildcard/).waitFor();
-  await page.locator('a.row').getByText(/^local → cloud · devices\/\* · \S+:\d+$/).waitFor();
+  await page.locator('a.row').getByText(/^local → cloud · devices\/pump\* · \S+:\d+$/).waitFor();
   await onPhone(async () => {
     assert.ok(await page.getByRole('banner').getByText('plant-7').isVisible());
     assert.ok(await page.getByRole('banner').getByText(/\d warning/).isVisible());

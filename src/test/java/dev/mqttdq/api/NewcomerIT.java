@@ -30,7 +30,7 @@ class NewcomerIT {
                     Files.writeString(directory.resolve("site.conf"), """
                     local.server = "%s"
                     remotes.cloud { server = "%s", username = site-7, password = mistyped }
-                    bridges.up { remote = cloud, filter_topic = "devices/*", remote_topic = "${topic}" }
+                    bridges.up { remote = cloud, filter_topic = "devices/pump*", remote_topic = "${topic}" }
                     bridges.down { source = cloud, remote = local, filter_topic = "down/#", remote_topic = "${topic}" }
                     queues.listener { address = "127.0.0.1", port = 0 }
                     """.formatted(local.address(), remote.address()));
