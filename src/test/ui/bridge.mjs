@@ -86,6 +86,8 @@ const scenarios = {
     await page.getByLabel('Sample topic at the source').fill('other,1/a');
     await preview.getByText('Not delivered: filter_topic does not match this topic').waitFor();
     await look('unmatched');
+    await page.locator('.group', {has: field('bridges.up.exclude_topic')}).locator('summary').click();
+    await field('bridges.up.exclude_topic').fill('');
     await field('bridges.up.filter_topic').fill('other,1/#');
     await preview.getByText('Arrives as cloud/other,1/a').waitFor();
   },
