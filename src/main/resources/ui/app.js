@@ -86,7 +86,7 @@ function App() {
   }))};
   const [bridgeView, setBridgeView] = useState(VIEW);
   const [queueView, setQueueView] = useState(VIEW);
-  const config = useConfiguration(page === 'config');
+  const config = useConfiguration(page === 'config', data?.config);
   const [message, setMessage] = useState(null);
 
   const troubled = {
@@ -128,7 +128,7 @@ function App() {
       event.preventDefault();
       document.querySelector('#main').focus();
     }}>Skip to content</a>
-    <${Header} data=${data} page=${page} home=${`#/${start ?? ''}`} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed} />
+    <${Header} data=${data} page=${page} home=${`#/${start ?? ''}`} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed || config.unfinished} />
     ${error && html`
       <div class="banner bad" role="alert">
         <strong>${error.status === 401 ? 'You are logged out.' : 'The service is not responding.'}</strong>
@@ -161,7 +161,7 @@ function App() {
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
       ${!ready && !error && html`<p class="loading">Loading …</p>`}
       ${ready && (page === 'config'
-        ? html`<${Editor} place=${place} config=${config} current=${data.config.generation} bridges=${data.bridges}
+        ? html`<${Editor} place=${place} config=${config} bridges=${data.bridges}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
           ? html`<${QueuePages} name=${place[0]} group=${place[1]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`

@@ -34,6 +34,12 @@ function locate(schema, path) {
   return {section, name, spec: fields.find(({key}) => key === rest.join('.'))?.spec};
 }
 
+/** @param {import('./access.js').Rule} rule */
+function inWords({allow, publish, username, clientid, topics}) {
+  const who = `${username ?? 'every user'}${clientid ? ` as ${clientid}` : ''}`;
+  return `${who} ${allow ? 'may' : 'may not'} ${publish ? 'publish to' : 'consume'} ${[topics ?? []].flat().join(', ')}`;
+}
+
 /**
  * @param {Tree} schema
  * @param {Tree} tree
@@ -55,6 +61,9 @@ function describe(schema, tree, path, value, wasMasked) {
   const hasProxyLogin = path.endsWith('proxy') && String(value).includes('@');
   if (wasMasked || isPassword || hasProxyLogin || spec?.writeOnly) {
     return MASK;
+  }
+  if (path === `${LISTENER}.rules` && Array.isArray(value)) {
+    return value.map(inWords).join('; ') || 'none';
   }
   return typeof value === 'string' && value !== '' ? value : JSON.stringify(value);
 }

@@ -1,51 +1,72 @@
 import {useCallback, useEffect, useMemo, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {LISTENER, LOCAL, SECTIONS, fieldsOf, itemWithoutDefaults, submitted, withoutDefaults} from './draft.js';
+import {LISTENER, LOCAL, SECTIONS, fieldsOf, isSame, itemWithoutDefaults, rebased, submitted, withoutDefaults} from './draft.js';
 
 /** How long somebody pauses before the service is asked what it thinks of the draft. */
 const PAUSE = 400;
 
-const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: null, conflict: null, readOnly: null};
+const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: null, conflict: null, readOnly: null, unfinished: null};
 
 /** The configuration in force without its defaults, and what is to be known to change it. */
 export async function read() {
   const [schema, {shown, tag}] = await Promise.all([api.schema(), api.configuration()]);
   const tree = withoutDefaults(shown, schema);
   return {
-    listener: shown.queues?.listener ?? {},
+    local: itemWithoutDefaults(await api.localBroker(), LOCAL, fieldsOf(schema, LOCAL)), listener: shown.queues?.listener ?? {},
     schema, tree, readOnly: shown.read_only ?? null, base: {tag, generation: shown.generation, source: shown.source, tree},
   };
 }
 
+const hasDraft = ({base, tree, unfinished}) => base !== null && (unfinished !== null || !isSame(tree, base.tree));
+
+/** Keeps a draft, and applies it to the newer configuration. */
+const keepingDraft = (before, fresh) => ({...fresh, tree: rebased(before.base.tree, before.tree, fresh.tree), unfinished: before.unfinished});
+
+/** Takes the active configuration, unless that conflicts with a draft. A restart changes only the tag. */
+function following(before, fresh) {
+  if (before.base?.tag === fresh.base.tag) {
+    return before;
+  }
+  if (!hasDraft(before)) {
+    return fresh;
+  }
+  return isSame(before.base.tree, fresh.tree) ? keepingDraft(before, fresh)
+    : {...before, conflict: `Configuration ${fresh.base.generation} is now active.`};
+}
+
 /**
  * The configuration of the service and a draft of another one, kept while the page is open. The service itself judges the
- * draft, as a dry run, whenever somebody stops typing.
+ * draft, as a dry run, whenever somebody stops typing. `unfinished` is input that the draft cannot take yet, such as invalid JSON.
+ *
+ * @param active the generation and its start, from the overview
  */
-export function useConfiguration(open) {
+export function useConfiguration(open, active) {
   const [state, setState] = useState(NOTHING);
-  const {schema, base, tree} = state;
+  const {schema, base, tree, unfinished} = state;
   const latest = useRef(tree);
   latest.current = tree;
   const timer = useRef(null);
   const turn = useRef(Promise.resolve());
 
-  const load = useCallback(async () => {
+  /** Takes its turn with the requests, so that it cannot mistake this page's own save for a conflict. */
+  const reread = useCallback(next => turn.current = turn.current.then(async () => {
     try {
       const found = await read();
-      const tree = {local: itemWithoutDefaults(await api.localBroker(), LOCAL, fieldsOf(found.schema, LOCAL)), ...found.tree, listener: found.listener};
-      setState({...NOTHING, ...found, tree, base: {...found.base, tree}});
+      const tree = {local: found.local, ...found.tree, listener: found.listener};
+      setState(before => next(before, {...NOTHING, ...found, tree, base: {...found.base, tree}}));
     } catch (failure) {
       setState(before => ({...before, failure: failure.message}));
     }
-  }, []);
+  }), []);
+  const load = useCallback(() => reread((before, fresh) => fresh), []);
 
   useEffect(() => {
-    if (open && !base) {
-      load();
+    if (open) {
+      reread(following);
     }
-  }, [open]);
+  }, [open, active?.generation, active?.since]);
 
-  const changed = useMemo(() => base !== null && JSON.stringify(tree) !== JSON.stringify(base.tree), [base, tree]);
+  const changed = useMemo(() => base !== null && !isSame(tree, base.tree), [base, tree]);
 
   /** What the request says, one at a time: a dry run after a save would be out of date. Null where the service refuses the draft, which is then on show. */
   const ask = useCallback(async request => {
@@ -74,7 +95,13 @@ export function useConfiguration(open) {
 
   // At a slow service, dry runs of outdated drafts would queue up ahead of the current one.
   const preview = useCallback(() => ask((...request) => latest.current === tree ? api.preview(...request) : null), [ask]);
-  const save = useCallback(() => ask(api.replace), [ask]);
+  const save = useCallback(() => {
+    const saved = ask(api.replace);
+    // Queued at once, ahead of the reread that the new generation causes.
+    let change = null;
+    turn.current = saved.then(answer => change = answer);
+    return reread((before, fresh) => change ? fresh : before).then(() => saved);
+  }, [ask]);
 
   useEffect(() => {
     if (!changed) {
@@ -87,16 +114,18 @@ export function useConfiguration(open) {
 
   useEffect(() => {
     const warn = event => event.preventDefault();
-    if (changed) {
+    if (changed || unfinished) {
       addEventListener('beforeunload', warn);
     }
     return () => removeEventListener('beforeunload', warn);
-  }, [changed]);
+  }, [changed, unfinished]);
 
   return {
     ...state, changed, load, preview, save,
     edit: useCallback(next => setState(before => ({...before, tree: next})), []),
-    discard: useCallback(() => setState(before => ({...before, tree: before.base.tree})), []),
+    discard: useCallback(() => setState(before => ({...before, tree: before.base.tree, unfinished: null})), []),
+    rebase: useCallback(() => reread(keepingDraft), []),
+    hold: useCallback(input => setState(before => ({...before, unfinished: input})), []),
   };
 }
 

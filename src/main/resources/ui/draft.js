@@ -104,6 +104,21 @@ export function submitted({local, listener, ...others}, saved) {
   return isKept ? others : {...others, local: {server: 'localhost:1883', ...local}};
 }
 
+export const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+
+/** The edits that lead from `saved` to `draft`, applied to `newer`. If both changed a setting, the draft wins. */
+export function rebased(saved, draft, newer) {
+  const isSection = value => value !== null && typeof value === 'object' && !Array.isArray(value);
+  if (isSame(saved, draft)) {
+    return newer;
+  }
+  if (![saved, draft, newer].every(isSection)) {
+    return draft;
+  }
+  const merged = Object.keys({...newer, ...draft}).map(key => [key, rebased(saved[key], draft[key], newer[key])]);
+  return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
+}
+
 /** What a new item starts as. */
 export function blank(tree, section) {
   const remotes = Object.keys(tree.remotes);

@@ -12,11 +12,12 @@ const TEXT = 'text';
 const VERSIONS = 'versions';
 
 /** Bridges and remotes as forms or as text. Nothing is saved before it was shown what that does. */
-export function Editor({place: [section, name], config, current, bridges, done}) {
-  const [broken, setBroken] = useState(null);
+export function Editor({place: [asked, name], config, bridges, done}) {
   const [planned, setPlanned] = useState(null);
-  const {base, tree, changed, problems, readOnly, failure} = config;
-  const blocked = !changed || broken !== null || problems.length > 0 || readOnly !== null;
+  const {base, tree, changed, problems, readOnly, failure, unfinished} = config;
+  const broken = unfinished?.text !== undefined;
+  const section = broken ? TEXT : asked;
+  const blocked = !changed || unfinished !== null || problems.length > 0 || readOnly !== null;
 
   // What was reviewed is what is saved: a draft that went on meanwhile has to be reviewed anew.
   const plan = planned?.tree === tree ? planned.change : null;
@@ -27,7 +28,6 @@ export function Editor({place: [section, name], config, current, bridges, done})
   const save = async () => {
     const change = await config.save();
     if (change) {
-      await config.load();
       done(`Saved: configuration ${change.generation} is active.`);
     }
   };
@@ -50,23 +50,22 @@ export function Editor({place: [section, name], config, current, bridges, done})
   }
   return html`
     <${Head} base=${base} section=${section} broken=${broken} />
-    <${Banners} config=${config} current=${current} />
+    <${Banners} config=${config} />
     ${section === TEXT
-      ? html`<${TextForm} config=${config} broken=${broken} setBroken=${setBroken} />`
+      ? html`<${TextForm} config=${config} broken=${broken} />`
       : section === VERSIONS ? html`<${Versions} config=${config} bridges=${bridges} plan=${Plan} done=${done} />`
       : html`<${Forms} section=${section} name=${name} config=${config} />`}
     ${!readOnly && html`
       <div class="card savebar">
         <span role="status">
-          ${broken ?? (problems.length > 0 ? `Fix ${some(problems.length, 'error')} before saving`
+          ${unfinished?.problem ?? (problems.length > 0 ? `Fix ${some(problems.length, 'error')} before saving`
             : changed ? 'Unsaved changes' : 'No changes')}
         </span>
         <span class="spacer"></span>
-        <button class="plain" disabled=${!changed && broken === null}
-                onClick=${() => { setBroken(null); config.discard(); }}>Discard</button>
+        <button class="plain" disabled=${!changed && unfinished === null} onClick=${config.discard}>Discard</button>
         <button class="primary" disabled=${blocked} onClick=${review} title="Ctrl+S">Review …</button>
       </div>`}
-    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0 || plan?.losses?.length > 0}
+    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0 || plan?.losses?.length > 0 || plan?.access_lost.length > 0}
                 action="Save"
                 onClose=${() => setPlanned(null)} onConfirm=${save}>
       ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source}>
@@ -90,14 +89,14 @@ function Head({base, section, broken}) {
     </div>`;
 }
 
-function Banners({config: {base, readOnly, conflict, failure, problems, changed, load}, current}) {
-  const overtaken = conflict ?? (current > base.generation ? `Configuration ${current} is now active.` : null);
+function Banners({config: {readOnly, conflict, failure, problems, changed, load, rebase}}) {
   return html`
     ${readOnly && html`
       <div class="banner warn" role="status"><strong>Read-only.</strong> <span>${readOnly}</span></div>`}
-    ${overtaken && html`
+    ${conflict && html`
       <div class="banner bad" role="alert">
-        <strong>The configuration was changed elsewhere.</strong> <span>${overtaken}</span>
+        <strong>The configuration was changed elsewhere.</strong> <span>${conflict}</span>
+        ${changed && html`<button onClick=${rebase}>Reload and keep my changes</button>`}
         <button onClick=${load}>${changed ? 'Reload and discard my changes' : 'Reload'}</button>
       </div>`}
     ${failure && html`<div class="banner bad" role="alert"><strong>Request failed.</strong> <span>${failure}</span></div>`}
@@ -115,25 +114,23 @@ function Banners({config: {base, readOnly, conflict, failure, problems, changed,
       </div>`}`;
 }
 
-function TextForm({config: {tree, readOnly, edit}, broken, setBroken}) {
+function TextForm({config: {tree, readOnly, edit, unfinished, hold}, broken}) {
   const [typed, setTyped] = useState({text: null, tree: null});
-  useEffect(() => () => setBroken(null), []);
   const read = ({target: {value: text}}) => {
     try {
       const next = parse(text);
       setTyped({text, tree: next});
-      setBroken(null);
+      hold(null);
       edit(next);
     } catch (problem) {
-      setTyped({text, tree: null});
-      setBroken(problem.message);
+      hold({text, problem: problem.message});
     }
   };
-  const isAsTyped = broken !== null || typed.tree === tree;
+  const formatted = typed.tree === tree ? typed.text : JSON.stringify(tree, null, 2);
   return html`
-    <textarea class=${`card text ${broken ? 'bad' : ''}`} aria-label="The configuration as JSON" aria-invalid=${broken !== null}
+    <textarea class=${`card text ${broken ? 'bad' : ''}`} aria-label="The configuration as JSON" aria-invalid=${broken}
               spellcheck=${false} readOnly=${readOnly !== null} onInput=${read}
-              value=${isAsTyped ? typed.text : JSON.stringify(tree, null, 2)} />
+              value=${broken ? unfinished.text : formatted} />
     <p class="hint">JSON. Omitted settings use their defaults, but a section that you add, such as notify, keeps its other settings unless you also
       change the listener. ****** keeps the current secret.</p>`;
 }
@@ -158,18 +155,19 @@ function Plan({change, bridges, source, children}) {
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
     ['Grant access to', change.users_added ?? [], 'these users can log in to the listener'],
     ['Replace the password of', change.passwords_changed ?? [], 'connections with the current password are closed'],
-    ['Widen the permissions of', change.permissions_widened ?? [], 'an allow rule is added, or a deny rule is lifted'],
     ['Remove the settings', change.removed_settings ?? [], 'they are deleted from the file'],
     ['Disable', disabled, 'its queue is set aside as an orphan, and it starts empty'],
   ].filter(([, bridges]) => bridges.length > 0);
   return html`
     <ul class="plan">
       ${losses.map(loss => html`<li key=${loss} class="bad"><strong>Stored messages</strong> ${loss}</li>`)}
+      ${change.access_lost.map(loss => html`<li key=${loss} class="bad"><strong>Revoke access</strong> ${loss}</li>`)}
+      ${change.access_gained.map(gain => html`<li key=${gain}><strong>Grant access</strong> ${gain}</li>`)}
       ${steps.map(([step, bridges, remark]) => html`
         <li key=${step} class=${step === 'Disable' ? 'bad' : ''}>
           <strong>${step}</strong> <b>${bridges.join(', ')}</b> <small>${remark}</small>
         </li>`)}
-      ${steps.length === 0 && html`<li>No bridge is affected.</li>`}
+      ${steps.length + change.access_lost.length + change.access_gained.length === 0 && html`<li>No bridge is affected.</li>`}
       ${without(change.notices, losses).map(notice => html`<li key=${notice}>${notice}</li>`)}
     </ul>
     ${children}

@@ -2,13 +2,14 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {ofBridge, state} from './concerns.js';
 import {read} from './configuration.js';
-import {LISTENER, problemsOf, withItem} from './draft.js';
+import {LISTENER, LOCAL, problemsOf, withItem} from './draft.js';
 import {FirstHop} from './firsthop.js';
+import {useFocusOnRefusal} from './focus.js';
 import {Steps, topicFor, useTrial} from './trial.js';
 import {Trouble} from './troubles.js';
 
 const START = {
-  remote: 'cloud', server: '', username: '', password: '', tls: false,
+  remote: 'cloud', server: '', username: '', password: '', tls: false, plain: false,
   'ssl.cacertfile': '', 'ssl.certfile': '', 'ssl.keyfile': '',
   bridge: 'to-cloud', filter_topic: '', remote_topic: '${topic}',
   local_server: '', local_username: '', local_password: '',
@@ -66,10 +67,11 @@ const BRIDGE = [
 ];
 
 /** A remote that is there already is the one to begin with. */
-function begun({remotes}) {
+function begun({tree: {remotes}, local}) {
   const [remote, {server, username = '', ssl}] = Object.entries(remotes)[0] ?? [START.remote, START];
   const files = CERTIFICATES.map(([key]) => [key, ssl?.[key.replace('ssl.', '')] ?? '']);
-  return {...START, remote, server, username, tls: ssl?.enable === true, ...Object.fromEntries(files)};
+  return {...START, remote, server, username, tls: ssl?.enable === true, ...Object.fromEntries(files),
+    local_server: local.server ?? '', local_username: local.username ?? ''};
 }
 
 /** The TLS settings with the certificate fields applied; an emptied field removes its setting. */
@@ -79,18 +81,19 @@ function withCertificates(ssl, values) {
 }
 
 /** The configuration with what was typed. */
-function filled(tree, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}) {
+function filled({tree, local}, {remote, server, username, password, tls, bridge, filter_topic, remote_topic, ...source}) {
   const before = tree.remotes[remote] ?? {};
-  const ssl = tls === (before.ssl?.enable === true) ? before.ssl : {...before.ssl, enable: tls};
+  const isChosen = source.plain || tls !== (before.ssl?.enable === true);
+  const ssl = isChosen ? {...before.ssl, enable: tls} : before.ssl;
   const next = withItem(tree, 'remotes', remote, {
     ...before, server,
     ...username && {username},
     ...password && {password},
     ...ssl && {ssl: tls ? withCertificates(ssl, source) : ssl},
   });
-  const local = Object.entries(source).filter(([key, value]) => key.startsWith('local_') && value).map(([key, value]) => [key.replace('local_', ''), value]);
-  if (local.length > 0 && !source.direct) {
-    next.local = Object.fromEntries(local);
+  const edits = ['server', 'username', 'password'].map(key => [key, source[`local_${key}`]]).filter(([key, value]) => value && value !== local[key]);
+  if (edits.length > 0 && !source.direct) {
+    next.local = {...local, ...Object.fromEntries(edits)};
   }
   return withItem(next, 'bridges', bridge, {
     remote, filter_topic: filter_topic || 'mqtt-dq/test',
@@ -99,28 +102,35 @@ function filled(tree, {remote, server, username, password, tls, bridge, filter_t
   });
 }
 
+/** The form's values, which outlast a visit to another page. */
+let typed = null;
+
 /** Makes the first remote and the first bridge; then {@link FirstMessage} has a message arrive. */
 export function FirstRun() {
   const [config, setConfig] = useState(null);
-  const [values, setValues] = useState(START);
+  const [values, show] = useState(START);
+  const setValues = next => show(typed = next);
   const [refusal, setRefusal] = useState(null);
+  const [failed, setFailed] = useState(null);
+  const form = useFocusOnRefusal(refusal ?? failed);
   useEffect(() => {
     read().then(found => {
       const {address, rules = []} = found.listener;
       // A listener that is in use keeps its interfaces.
-      setValues({...begun(found.tree), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
+      show(typed ?? {...begun(found), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
       setConfig(found);
     }, setRefusal);
   }, []);
-  const send = request => {
-    const {base: {generation, source, tag}, tree} = config;
-    return request({generation, source, ...filled(tree, values)}, tag);
+  // The form holds only its own settings, so it applies them to the newest configuration.
+  const send = async request => {
+    const newest = await read();
+    const {generation, source, tag} = newest.base;
+    return request({generation, source, ...filled(newest, values)}, tag, newest);
   };
   const test = () => send(tree => api.testRemote(values.remote, tree));
   const [result, run] = useTrial(test);
   const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree)));
   const [saving, setSaving] = useState(false);
-  const [failed, setFailed] = useState(null);
   const save = async event => {
     event.preventDefault();
     const untested = event.submitter?.name === 'untested';
@@ -130,8 +140,9 @@ export function FirstRun() {
     try {
       const connection = untested ? {ok: true} : await test();
       if (connection.ok) {
-        const devices = values.direct && {listener: await withDevice(config.listener, values)};
-        await send((tree, tag) => api.replace({...tree, ...devices}, tag));
+        await send(async (tree, tag, {listener}) =>
+          api.replace({...tree, ...values.direct && {listener: await withDevice(listener, values)}}, tag));
+        typed = null;
         location.hash = `#/first/${values.bridge}`;
         return;
       }
@@ -148,16 +159,17 @@ export function FirstRun() {
     return html`<${ByHand} why=${config.readOnly} />`;
   }
   const problems = new Map([
-    ...problemsOf(refusal?.problems ?? [], 'remotes', values.remote), ...problemsOf(refusal?.problems ?? [], 'bridges', values.bridge)]);
+    ...problemsOf(refusal?.problems ?? [], 'remotes', values.remote), ...problemsOf(refusal?.problems ?? [], 'bridges', values.bridge),
+    ...[...problemsOf(refusal?.problems ?? [], LOCAL)].map(([key, problem]) => [`local_${key}`, problem])]);
   const fields = list => list.map(([key, label, hint, attributes]) => html`
     <${Input} key=${key} id=${`first-${key}`} label=${label} hint=${hint} attributes=${attributes} value=${values[key]} problem=${problems.get(key)}
               onInput=${event => setValues({...values, [key]: event.target.value})} />`);
   return html`
-    <form class="first" onSubmit=${save}>
+    <form ref=${form} class="first" onSubmit=${save}>
       <h2>Forward messages to another broker</h2>
       <p class="muted">Matching messages are stored on disk until the remote broker acknowledges them.
         For commands to devices or jobs for workers, <a href="#/queues">create a message queue</a> instead.</p>
-      ${refusal && html`<p class="banner bad" role="alert">${refusal.problems?.length > 0
+      ${refusal && html`<p class="banner bad" role="alert" tabindex="-1">${refusal.problems?.length > 0
         ? refusal.problems.map(({key, allowed}) => `${key} ${allowed}`).join('; ') : refusal.message}</p>`}
       <fieldset class="card">
         <legend>1. Remote broker</legend>
@@ -168,6 +180,11 @@ export function FirstRun() {
           <input type="checkbox" checked=${values.tls} onChange=${event => setValues({...values, tls: event.target.checked})} />
           Use TLS and verify the certificate
         </label>
+        ${!values.tls && values.password && html`
+          <label class="switch">
+            <input type="checkbox" checked=${values.plain} onChange=${event => setValues({...values, plain: event.target.checked})} />
+            Send the credentials in plain text
+          </label>`}
         ${values.tls && html`<div class="form">${fields(CERTIFICATES)}</div>`}
         <button type="button" disabled=${!values.server || result?.running} onClick=${run}>Test connection</button>
         <${Steps} result=${result} />
@@ -180,7 +197,6 @@ export function FirstRun() {
             <input type="radio" name="source" checked=${values.direct === direct} onChange=${() => setValues({...values, direct})} /> ${label}
           </label>`)}
         ${values.direct ? html`<div class="form">${fields(DEVICE)}</div>` : html`
-          <p class="muted">Leave these empty to keep the current settings. Otherwise they replace the file's local section.</p>
           <div class="form">${fields(SOURCE)}</div>
           <button type="button" disabled=${!values.server || localResult?.running} onClick=${testLocal}>Test local connection</button>
           <${Steps} result=${localResult} />`}
@@ -192,7 +208,7 @@ export function FirstRun() {
           <p class="hint">Each device may publish to <code>${ownTopics(values.filter_topic)}</code>, on port ${config.listener.port}.</p>`}
       </fieldset>
       ${failed && html`
-        <p class="banner bad" role="alert">Nothing was saved, because the connection to the remote failed.</p>
+        <p class="banner bad" role="alert" tabindex="-1">Nothing was saved, because the connection to the remote failed.</p>
         <${Steps} result=${failed} brief />`}
       <div class="actions">
         <button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button>
@@ -217,7 +233,7 @@ function ByHand({why}) {
     <section class="card empty">
       <h2>No bridges yet</h2>
       <p>${why}. To create bridges here, give this service a writable configuration file. For a systemd
-        service, see "Permissions" in docs/install/systemd.md; otherwise restart it with <code>--config=FILE</code>.</p>
+        service, see "Permissions" in docs/install/systemd-recipes.md; otherwise restart it with <code>--config=FILE</code>.</p>
       <p>You can also edit the file directly. A bridge starts as soon as you save it:</p>
       <pre tabindex="0">${`remotes {
   cloud { server = "broker.example.com:1883" }

@@ -15,7 +15,7 @@ export const address = (section, name) => section in SINGLE ? `#/config/${sectio
 const titled = word => word[0].toUpperCase() + word.slice(1);
 
 /** All bridges and remotes, and the form of one. */
-export function Forms({section, name, config: {schema, base, tree, problems, readOnly, edit}}) {
+export function Forms({section, name, config: {schema, base, tree, problems, readOnly, edit, unfinished, hold}}) {
   const item = section in SINGLE ? tree[section] ?? base.tree[section] : tree[section]?.[name];
   const fields = useMemo(() => item && fieldsOf(schema, section), [schema, section, item === undefined]);
   return html`
@@ -33,7 +33,7 @@ export function Forms({section, name, config: {schema, base, tree, problems, rea
                        problems=${problemsOf(problems, LOCAL)} readOnly=${readOnly !== null} onChange=${local => edit({...tree, local})} />
           <${Trial} name=${LOCAL} base=${base} tree=${tree} />`
         : section === LISTENER ? html`
-          <${ListenerForm} schema=${schema} listener=${item} before=${base.tree.listener} problems=${problems}
+          <${ListenerForm} schema=${schema} listener=${item} before=${base.tree.listener} problems=${problems} unfinished=${unfinished} hold=${hold}
                            readOnly=${readOnly !== null} onChange=${listener => edit({...tree, listener})} />`
         : item ? html`
           <${ItemHead} key=${`${section}.${name}`} section=${section} name=${name} base=${base} tree=${tree} readOnly=${readOnly} edit=${edit} />

@@ -10,15 +10,16 @@ import {useLive} from './live.js';
 /** @typedef {import('./access.js').ListenerSettings} ListenerSettings */
 /** @typedef {import('./access.js').Rule} Rule */
 /** @typedef {{target: HTMLInputElement}} Input */
+/** @typedef {{name: string, password: string, problem: string}} NewUser a user who is typed, but not added yet */
 
 const SHOWN_USERS = 50;
 const TEXT = {type: 'text', autocomplete: 'off', autocapitalize: 'off', spellcheck: false};
 
 /**
  * @param {{schema: object, listener: ListenerSettings, before: ListenerSettings, problems: object[], readOnly: boolean,
- *     onChange: (listener: ListenerSettings) => void}} props
+ *     unfinished: ?NewUser, hold: (user: ?NewUser) => void, onChange: (listener: ListenerSettings) => void}} props
  */
-export function ListenerForm({schema, listener, before, problems, readOnly, onChange}) {
+export function ListenerForm({schema, listener, before, problems, readOnly, unfinished, hold, onChange}) {
   const own = problemsOf(problems, LISTENER, LISTENER);
   return html`
     <div class="title itemhead">
@@ -26,7 +27,7 @@ export function ListenerForm({schema, listener, before, problems, readOnly, onCh
       <h2>Listener</h2>
       <span class="muted">for devices that publish directly, and for consumers</span>
     </div>
-    <${Users} users=${listener.users ?? {}} before=${before.users ?? {}} readOnly=${readOnly}
+    <${Users} users=${listener.users ?? {}} before=${before.users ?? {}} readOnly=${readOnly} unfinished=${unfinished} hold=${hold}
               onChange=${(/** @type {Record<string, string>} */ users) => onChange({...listener, users})} />
     <${Rules} rules=${listener.rules ?? []} problems=${own} readOnly=${readOnly}
               onChange=${(/** @type {Rule[]} */ rules) => onChange({...listener, rules})} />
@@ -38,11 +39,16 @@ export function ListenerForm({schema, listener, before, problems, readOnly, onCh
  * Only the hash of a password enters the draft.
  *
  * @param {{users: Record<string, string>, before: Record<string, string>, readOnly: boolean,
- *     onChange: (users: Record<string, string>) => void}} props
+ *     unfinished: ?NewUser, hold: (user: ?NewUser) => void, onChange: (users: Record<string, string>) => void}} props
  */
-function Users({users, before, readOnly, onChange}) {
-  const [typed, setTyped] = useState('');
-  const [password, setPassword] = useState('');
+function Users({users, before, readOnly, unfinished, hold, onChange}) {
+  const [typed, setTyped] = useState(unfinished?.name ?? '');
+  const password = unfinished?.password ?? '';
+  // A name alone only searches.
+  const type = (/** @type {string} */ name, /** @type {string} */ password) => {
+    setTyped(name);
+    hold(password ? {name, password, problem: `Add the listener's user ${name}, or clear its password`} : null);
+  };
   const [failure, setFailure] = useState('');
   // The draft may change while the service hashes.
   const latest = useRef(null);
@@ -53,7 +59,8 @@ function Users({users, before, readOnly, onChange}) {
     try {
       const hash = await api.hash(password);
       latest.current.onChange({...latest.current.users, [name]: hash});
-      [setTyped, setPassword, setFailure].forEach(set => set(''));
+      type('', '');
+      setFailure('');
     } catch (refusal) {
       setFailure(/** @type {Error} */ (refusal).message);
     }
@@ -68,10 +75,10 @@ function Users({users, before, readOnly, onChange}) {
         <legend>Users: ${count(Object.keys(users).length)}</legend>
         <div class="entry">
           <label class="wide">User name
-            <input ...${TEXT} required pattern=".*\\S.*" value=${typed} onInput=${(/** @type {Input} */ {target}) => setTyped(target.value)} /></label>
+            <input ...${TEXT} required pattern=".*\\S.*" value=${typed} onInput=${(/** @type {Input} */ {target}) => type(target.value, password)} /></label>
           <label class="wide">Password
             <input type="password" autocomplete="new-password" required value=${password}
-                   onInput=${(/** @type {Input} */ {target}) => setPassword(target.value)} /></label>
+                   onInput=${(/** @type {Input} */ {target}) => type(typed, target.value)} /></label>
           <button>${Object.hasOwn(users, name) ? 'Change password' : 'Add user'}</button>
         </div>
         <p class="hint">Only a hash of the password is saved. Type an existing name to find that user, or to change its password.</p>

@@ -188,7 +188,8 @@ function Message({message, showsState, children}) {
           <span>${bytes(size)}</span>
           <span><span class="unit">QoS </span>${qos}${retain && ', retained'}</span>
           ${(showsState || state === 'dead') && html`
-            <span class=${`why ${state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}</summary>
+            <span class=${`why ${state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}
+          ${state !== 'dead' && attempts > 1 && html`<span class="why dead">${attempts} attempts</span>`}</summary>
         ${redacted ? html`<p class="muted">This account may not read payloads, user properties or correlation data.</p>`
           : html`<pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>`}
         <p class="muted">

@@ -24,6 +24,12 @@ export function Overview({data, active, history, concerns, view, setView, act}) 
   const routes = useWay(view.search, named.length > 0, bridges);
   const found = bridges.filter(bridge => named.includes(bridge) || routes?.some(route => route.bridge === bridge.name));
   const columns = columnsOf(found, history, active);
+  const chipGone = view.state !== null && !bridges.some(bridge => state(bridge) === view.state);
+  useEffect(() => {
+    if (chipGone) {
+      setView({...view, state: null});
+    }
+  }, [chipGone]);
   return html`
     <h1 class="hidden" tabindex="-1">Bridges</h1>
     <${Troubles} concerns=${concerns} warnings=${data.config.warnings} />

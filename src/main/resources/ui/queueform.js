@@ -1,5 +1,7 @@
 import {html, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {useFocusOnRefusal} from './focus.js';
+import {Confirm} from './parts.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'outcome_queue', 'source'];
@@ -37,55 +39,89 @@ const FIELDS = [
 ];
 
 /** Makes a queue, or changes what may be changed of one. */
-export function QueueForm({queue, onClose, onSaved}) {
+export function QueueForm({queue, queues, onClose, onSaved}) {
   const dialog = useRef(null);
   const existing = queue.name !== undefined;
-  const [values, setValues] = useState(() => existing ? flat(queue) : {is_lastvalue: false});
-  const [problem, setProblem] = useState(null);
+  const before = existing ? flat(queue) : {};
+  const [values, setValues] = useState(existing ? before : {is_lastvalue: false});
+  const [refusal, setRefusal] = useState(null);
   const [saving, setSaving] = useState(false);
-  const [confirmed, setConfirmed] = useState(null);
+  const [asked, setAsked] = useState(null);
+  const form = useFocusOnRefusal(refusal);
   useLayoutEffect(() => dialog.current.showModal(), []);
-  const save = async event => {
-    event.preventDefault();
+  const edits = body(values, before);
+  const attempt = async action => {
     setSaving(true);
-    try {
-      const {losses = []} = existing && confirmed !== values ? await api.previewQueue(queue.name, body(values)) : {};
-      if (losses.length > 0) {
-        setConfirmed(values);
-        setProblem(`${losses.join('. ')}. Save again to apply it.`);
-        setSaving(false);
-        return;
-      }
-      const saved = existing ? await api.changeQueue(queue.name, body(values)) : await api.createQueue(body(values));
-      onSaved(saved.name, saved.warnings ?? []);
-    } catch (refusal) {
-      setProblem(refusal.message);
-      setSaving(false);
+    await action().catch(setRefusal);
+    setSaving(false);
+  };
+  const save = async created => {
+    const saved = existing ? await api.changeQueue(queue.name, edits) : await api.createQueue(edits);
+    for (const name of created) {
+      await api.createQueue({name, topic_filter: '#', source: '(none)'});
     }
+    onSaved(saved.name, saved.warnings ?? []);
+  };
+  const submit = event => {
+    event.preventDefault();
+    attempt(async () => {
+      const {losses = []} = existing ? await api.previewQueue(queue.name, edits) : {};
+      const missing = [...new Set([edits.outcome_queue, edits.dead_letter_queue])]
+        .filter(name => name && !queues.some(one => one.name === name || one.renamed_from === name));
+      if (losses.length + missing.length > 0) {
+        setAsked({losses, missing, created: missing});
+      } else {
+        await save([]);
+      }
+    });
   };
   const fields = FIELDS.filter(field => !(existing && field.once) && !(field.lastvalue && !values.is_lastvalue));
   const inputs = members => html`
     <div class="form">
       ${members.map(field => html`
-        <${Input} key=${field.key} field=${field} value=${values[field.key]}
+        <${Input} key=${field.key} field=${field} value=${values[field.key]} problem=${problemAt(refusal, field.key)}
                   onChange=${value => setValues(changed(values, field.key, value))} />`)}
     </div>`;
   return html`
     <dialog ref=${dialog} class="wide" onClose=${onClose} aria-label=${existing ? `Edit ${queue.name}` : 'New queue'}>
-      <form onSubmit=${save}>
+      <form ref=${form} onSubmit=${submit}>
         <h2>${existing ? `Edit ${queue.name}` : 'New queue'}</h2>
-        ${problem && html`<p class="problem" role="alert">${problem}</p>`}
         ${inputs(fields.filter(({key}) => MAIN.test(key)))}
-        <details open=${existing || Boolean(problem)}>
+        <details open=${existing || Boolean(refusal)}>
           <summary>Limits, dispatching and dead letters</summary>
           ${inputs(fields.filter(({key}) => !MAIN.test(key)))}
         </details>
+        ${refusal && html`<p class="problem" role="alert" tabindex="-1">${refusal.message}</p>`}
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>Cancel</button>
           <button class="primary" disabled=${saving}>${saving ? 'Saving …' : existing ? 'Save' : 'Create queue'}</button>
         </div>
       </form>
-    </dialog>`;
+    </dialog>
+    ${asked && html`<${Consequences} asked=${asked} setAsked=${setAsked} onConfirm=${() => attempt(() => save(asked.created))} />`}`;
+}
+
+/** Asks before a save drops messages, or names a queue that does not exist. */
+function Consequences({asked, setAsked, onConfirm}) {
+  const {losses, missing, created} = asked;
+  const drops = losses.length > 0;
+  const choose = (name, wanted) => setAsked({...asked, created: wanted ? [...created, name] : created.filter(other => other !== name)});
+  return html`
+    <${Confirm} open danger=${drops} title=${drops ? 'This change removes messages' : 'A queue is missing'}
+                action=${drops ? 'Save and remove them' : 'Continue'} onClose=${() => setAsked(null)} onConfirm=${onConfirm}>
+      ${losses.map(loss => html`<p key=${loss} class="problem">${loss}.</p>`)}
+      ${missing.map(name => html`
+        <label key=${name} class="switch">
+          <input type="checkbox" checked=${created.includes(name)} onChange=${event => choose(name, event.target.checked)} />
+          Create the queue ${name}, which does not exist
+        </label>`)}
+    <//>`;
+}
+
+/** The part of a refusal that concerns one setting. The service writes "key: problem; other_key: problem". */
+function problemAt(refusal, key) {
+  const part = refusal?.message.split(/(?:; |\n-? ?)(?=[\w.]+: )/).find(one => one.startsWith(`${key}: `));
+  return part?.slice(key.length + 2);
 }
 
 /** Choosing devices clears the defaults for workers, which would override those for devices. */
@@ -97,11 +133,11 @@ function changed(values, key, value) {
   return next;
 }
 
-function Input({field: {key, label, kind, choices, required, hint}, value, onChange}) {
+function Input({field: {key, label, kind, choices, required, hint}, value, problem, onChange}) {
   const id = `queue-${key}`;
-  const common = {id, 'aria-describedby': `${id}-hint`};
+  const common = {id, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-hint`};
   return html`
-    <div class="field">
+    <div class=${`field ${problem ? 'bad' : ''}`}>
       <div class="labels"><label for=${id}><strong>${label}</strong></label> <label for=${id}>${key}</label></div>
       ${kind === 'switch' ? html`
           <span class="switch"><input ...${common} type="checkbox" checked=${value}
@@ -113,7 +149,7 @@ function Input({field: {key, label, kind, choices, required, hint}, value, onCha
         : html`
           <input ...${common} type="text" required=${required} autocomplete="off" autocapitalize="off"
                  spellcheck=${false} value=${value ?? ''} onInput=${event => onChange(event.target.value)} />`}
-      <p class="hint" id=${`${id}-hint`}>${hint}</p>
+      <p class="hint" id=${`${id}-hint`}>${problem && html`<strong class="problem">${problem}</strong>`}${hint}</p>
     </div>`;
 }
 
@@ -126,12 +162,12 @@ function flat({limits, ...queue}) {
   return values;
 }
 
-/** What the form holds, as the service takes it; what is empty has its default. */
-function body(values) {
+/** Only the edited fields, so that another operator's change stays. An emptied field gets its default. */
+function body(values, before) {
   const result = {};
   for (const {key} of FIELDS) {
-    const value = values[key];
-    if (value !== undefined && value !== '') {
+    const value = values[key] ?? '';
+    if (String(value) !== String(before[key] ?? '')) {
       const [group, name] = key.split('.');
       const typed = /^-?\d{1,15}$/.test(value) ? Number(value) : value;
       if (name) {

@@ -44,7 +44,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
       : html`<${QueuePage} name=${name} queue=${queue} active=${active} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
-    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
+    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} queues=${queues} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
       // The page shows the source's current state, which this warning would outlast.
       setNoted({name: saved, warnings: warnings.filter(warning => !warning.startsWith('nothing is stored yet'))});
       setForm(null);
@@ -57,7 +57,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
                      change(() => api.renameQueue(name, to), `${name} renamed to ${to}.`);
                      location.hash = addressOf.queue(to);
                    }}>
-      Messages are kept. Subscriptions to $queue/${name} keep working until another queue uses that name.
+      Messages are kept. Subscriptions and ACL rules with $queue/${name} keep working until another queue uses that name.
       <${Dependents} name=${name} queues=${queues} />
     <//>
     <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete permanently" danger
@@ -148,7 +148,7 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
           <code>$queue/${name}${queue.consumers === 'devices' && `/${queue.topic_filter.replace('+', '<device>')}`}</code>
         </p>
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
-        ${queue.stats.findings?.filter(({kind, message}) => kind !== 'no_consumers' && !queue.stats.problem?.includes(message))
+        ${queue.stats.findings?.filter(({kind, severity}) => kind !== 'no_consumers' && (!queue.stats.problem || severity === 'notice'))
           .map(({message}) => html`<p key=${message} class="muted">${message}</p>`)}
         ${(queue.warnings ?? []).map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
       </section>

@@ -134,10 +134,12 @@ function Confirmation({name, preview: {range, messages, bytes: size}, asked, onC
 
 /** @param {{replay: Progress, cancel: false | (() => void)}} props */
 function ReplayProgress({replay, cancel}) {
+  // Every copy was delivered, but a part of the period had none.
+  const isPartial = replay.state === 'failed' && replay.delivered === replay.messages;
   return html`
     <p class="filters">
       ${cancel && html`<progress aria-label="Progress of the replay" max=${Math.max(1, replay.messages)} value=${replay.delivered}></progress>`}
-      <span role="status">Replay ${replay.state}: ${count(replay.delivered)} of ${count(replay.messages)} delivered${replay.reason && ` (${replay.reason})`}.</span>
+      <span role="status">Replay ${isPartial ? 'incomplete' : replay.state}: ${count(replay.delivered)} of ${count(replay.messages)} delivered${replay.reason && ` (${replay.reason})`}.</span>
       ${cancel && html`<button class="change" onClick=${cancel}>Cancel replay</button>`}
     </p>`;
 }

@@ -67,7 +67,7 @@ export function Versions({config, bridges, plan: Plan, done}) {
       </ul>
     </section>
     <${Confirm} open=${planned !== null} title=${`Restore version ${planned?.version}?`}
-                danger=${config.changed || ['disabled', 'users_added', 'passwords_changed', 'permissions_widened'].some(list => planned?.change[list]?.length > 0)}
+                danger=${config.changed || ['disabled', 'users_added', 'passwords_changed', 'access_gained', 'access_lost'].some(list => planned?.change[list]?.length > 0)}
                 action="Restore" onClose=${() => setPlanned(null)} onConfirm=${() => goBack(planned.version)}>
       ${config.changed && html`<p class="problem">This discards your unsaved changes.</p>`}
       ${planned && html`<${Plan} change=${planned.change} bridges=${bridges} source=${base.source} />`}

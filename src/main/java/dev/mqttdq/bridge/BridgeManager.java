@@ -77,7 +77,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
-        addMissing(followed());
+        addMissing(followed(), List.of());
         configurations.addListener(this);
     }
 
@@ -85,10 +85,15 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return remains().stream().anyMatch(progress -> progress.name().equals(name));
     }
 
-    private void addMissing(Configuration configuration) {
-        configuration.bridges().keySet().stream()
-                .filter(name -> !all().containsKey(name))
-                .forEach(name -> add(new ManagedBridge(name, configuration, context, this::isEnding, this::isCoupled)));
+    /** @param removed the bridges that this configuration has removed or renamed */
+    private void addMissing(Configuration configuration, List<ManagedBridge> removed) {
+        for (String name : configuration.bridges().keySet()) {
+            if (!all().containsKey(name)) {
+                ManagedBridge bridge = new ManagedBridge(name, configuration, context, this::isEnding, this::isCoupled);
+                removed.forEach(bridge::keepPauseOf);
+                add(bridge);
+            }
+        }
     }
 
     @Override
@@ -117,7 +122,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         all().values().stream()
                 .filter(bridge -> !replaced.contains(bridge))
                 .forEach(bridge -> moves.recordNeighbours(bridge.settings()));
-        addMissing(now);
+        addMissing(now, removed);
     }
 
     /** Returns the bridges whose connectors have stopped. The others need a full rebuild. */

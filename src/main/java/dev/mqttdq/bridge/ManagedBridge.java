@@ -333,6 +333,14 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return BridgePartitions.open(settings(), directory, context, counters.queue());
     }
 
+    /** Stays paused if it continues this paused bridge under a new name. For a shared catalog, see takeOver. */
+    void keepPauseOf(ManagedBridge removed) {
+        boolean isRenamed = removed.name.equals(settings().renamedFrom());
+        if (isRenamed && !context.engine().catalog().isShared()) {
+            state.pause(removed.state.isPaused());
+        }
+    }
+
     /** Adopts the queue stored under its former name, if there is one. */
     private void takeOver(@Nullable String former) {
         LogId queue = former == null
@@ -348,6 +356,12 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         }
         if (ending.test(queue)) {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
+        }
+        // With a shared catalog, the pause is stored under the former name.
+        UnitState formerState = new UnitState(context.engine().catalog(), queue, counters.queue());
+        if (formerState.isPaused()) {
+            state.pause(true);
+            formerState.pause(false);
         }
         context.engine().bridgeLogs().adopt(directory, queue);
         log.info("{}: took over the backlog of renamed bridge '{}'", this, former);

@@ -8,10 +8,12 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
+import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -99,6 +101,12 @@ final class OwnReport implements InstanceReport {
         fields.put("config_hash", hash(active));
         freeBytes(active).ifPresent(bytes -> fields.put("free_bytes", bytes));
         certificateExpiry.get().map(Instant::toString).ifPresent(expiry -> fields.put("certificate_expiry", expiry));
+        List<QueueView> all = queues.queues();
+        if (!all.isEmpty()) {
+            fields.put(
+                    "queue_waiting",
+                    all.stream().mapToLong(queue -> queue.stats().messages()).sum());
+        }
         return fields;
     }
 

@@ -46,6 +46,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
      * @param configHash equal for sites with equal bridges, remotes and queues
      * @param freeBytes on its fullest volume
      * @param certificateExpiry the earliest of its certificates
+     * @param queueWaiting the backlog of its message queues
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Instance(
@@ -53,9 +54,10 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
             @Nullable String problem,
             @Nullable String configHash,
             @Nullable Long freeBytes,
-            @Nullable Instant certificateExpiry) {
+            @Nullable Instant certificateExpiry,
+            @Nullable Long queueWaiting) {
 
-        public static final Instance UNKNOWN = new Instance(null, null, null, null, null);
+        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null);
     }
 
     /** The fields are those of the status message. */
@@ -99,7 +101,8 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
                 message.hasNonNull("problem") ? text(message, "problem") : null,
                 id(message, "config_hash"),
                 message.hasNonNull("free_bytes") ? count(message, "free_bytes", Long.MAX_VALUE) : null,
-                message.hasNonNull("certificate_expiry") ? time(message, "certificate_expiry", ANY_YEAR) : null);
+                message.hasNonNull("certificate_expiry") ? time(message, "certificate_expiry", ANY_YEAR) : null,
+                message.hasNonNull("queue_waiting") ? count(message, "queue_waiting") : null);
     }
 
     private static @Nullable String id(JsonNode message, String field) {

@@ -68,7 +68,7 @@ public record Site(
                         ? Objects.requireNonNullElse(site.lastContact, Instant.MIN)
                         : Instant.MAX)
                 .thenComparingLong(site -> -site.oldestAgeMs())
-                .thenComparingLong(site -> -site.sum(Report.Bridge::waiting))
+                .thenComparingLong(site -> -site.waiting())
                 .thenComparing(Site::name);
     }
 
@@ -119,6 +119,12 @@ public record Site(
 
     public long sum(ToLongFunction<Report.Bridge> count) {
         return bridges().stream().mapToLong(count).sum();
+    }
+
+    /** The backlog of its bridges and message queues. */
+    public long waiting() {
+        return sum(Report.Bridge::waiting)
+                + Objects.requireNonNullElse(instance().queueWaiting(), 0L);
     }
 
     public long oldestAgeMs() {

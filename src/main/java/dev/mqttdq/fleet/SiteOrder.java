@@ -26,7 +26,7 @@ public enum SiteOrder implements Labelled {
             case LAST_CONTACT -> by(Site::lastContact, descending);
             case VERSION ->
                 by(site -> site.report() == null ? null : site.report().version(), descending);
-            case WAITING -> byCount(site -> site.sum(Report.Bridge::waiting), descending);
+            case WAITING -> byCount(Site::waiting, descending);
             case OLDEST_AGE_MS -> byCount(Site::oldestAgeMs, descending);
             case DROP -> byCount(site -> site.sum(Report.Bridge::drop), descending);
             case DEAD_LETTERS -> byCount(site -> site.sum(Report.Bridge::deadLetters), descending);

@@ -32,8 +32,8 @@ final class SiteStore {
 
     private static final Logger log = LoggerFactory.getLogger(SiteStore.class);
 
-    /** Version 2 adds each report's {@code instance}, and {@code name_shared}. */
-    private static final int VERSION = 2;
+    /** Version 2 adds each report's {@code instance}, and {@code name_shared}; 3 adds {@code queue_waiting}. */
+    private static final int VERSION = 3;
 
     private static final int PARTS = 8;
 

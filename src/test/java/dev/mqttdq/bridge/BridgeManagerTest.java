@@ -431,6 +431,21 @@ class BridgeManagerTest {
     }
 
     @Test
+    void aPausedBridgeStaysPausedUnderANewName() {
+        manager(bridge("a"));
+        manager.start();
+        awaitRunning("a");
+        manager.pause("a");
+
+        reconfigure(bridge("b", "renamed_from = a"));
+
+        awaitRunning("b");
+        assertThat(manager.bridges())
+                .singleElement()
+                .matches(bridge -> bridge.name().equals("b") && bridge.paused());
+    }
+
+    @Test
     void theCopiesOfARemovedBridgeAreCountedAndCanBeAdopted() {
         storeCopies(4, System.currentTimeMillis());
         manager(bridge("a", "queue.keep_delivered = 1h"));

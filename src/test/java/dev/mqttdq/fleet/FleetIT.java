@@ -59,6 +59,8 @@ class FleetIT {
                         local.server = "%s"
                         remotes.down.server = "127.0.0.1:%d"
                         bridges.up { remote = down, filter_topic = "t/#", remote_topic = "${topic}" }
+                        queues.declare.jobs.topic_filter = "jobs/#"
+                        listener.enabled = false
                         """.formatted(broker.address(), Ports.free()));
         try (Subscriber reports = Subscriber.to(broker, "mqtt-dq/plant-7/report");
                 Subscriber states = Subscriber.to(broker, "state/plant-7")) {
@@ -66,9 +68,12 @@ class FleetIT {
                 await().until(() -> running.json("/bridges")
                         .at("/bridges/0/local_connected")
                         .asBoolean());
+                running.queues().awaitConnected("jobs");
+                Publisher.publishAll(broker, 50, 1, "jobs/1");
                 Publisher.publishAll(broker, 3, 1, "t/1");
                 await().until(() -> reports.log().arrivals().stream()
-                        .anyMatch(report -> report.text().contains("\"waiting\":3")));
+                        .anyMatch(report -> report.text().contains("\"waiting\":3")
+                                && report.text().contains("\"queue_waiting\":50")));
             }
             await().untilAsserted(() -> assertThat(states.log().arrivals())
                     .extracting(Arrival::text)
@@ -78,11 +83,12 @@ class FleetIT {
 
         try (ServiceProcess headquarters = headquarters().start().awaitReady();
                 UserShell shell = shell(headquarters)) {
-            awaitFleet(headquarters, fleet -> fleet.at("/sites/0/waiting").asLong(0) == 3);
+            awaitFleet(headquarters, fleet -> fleet.at("/sites/0/waiting").asLong(0) == 53);
 
             assertThat(shell.run(page.blocks("sh").get(0)))
                     .contains("Sites: 1 offline, 0 stale", "Skipped messages: 2")
-                    .containsPattern("plant-7 +offline +\\d+\\S+ +\\S+ +3 .* up: All connector slots are disconnected");
+                    .containsPattern(
+                            "plant-7 +offline +\\d+\\S+ +\\S+ +53 .* up: All connector slots are disconnected");
             JsonNode reported = headquarters.json("/fleet").at("/sites/0");
             assertThat(reported.path("config_hash").asString()).matches("[0-9a-f]{8}");
             assertThat(reported.path("free_bytes").asLong()).isPositive();

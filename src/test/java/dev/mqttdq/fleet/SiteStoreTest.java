@@ -32,7 +32,7 @@ class SiteStoreTest {
             "c",
             true,
             TIME,
-            new Report(TIME, "0.5.0", List.of(), new Report.Instance("1f", "rejected", "9c", 7L, TIME)),
+            new Report(TIME, "0.5.0", List.of(), new Report.Instance("1f", "rejected", "9c", 7L, TIME, null)),
             true);
 
     @TempDir
@@ -79,6 +79,20 @@ class SiteStoreTest {
         }
 
         assertThat(store("cloud s/+").load()).containsExactly(SHARED);
+    }
+
+    @Test
+    void readsFormatThree() throws IOException {
+        Path fleet = Files.createDirectory(directory.resolve("fleet"));
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(fleet.resolve("sites-3.json.gz")))) {
+            out.write("""
+                    {"version":3,"origin":"cloud s/+","sites":[{"name":"c","online":true,"last_contact":"2026-01-15T10:00:00Z",
+                    "name_shared":false,"report":{"time":"2026-01-15T10:00:00Z","version":"0.15.0","bridges":[],"instance":{"id":"1f",
+                    "problem":null,"config_hash":"9c","free_bytes":7,"certificate_expiry":null,"queue_waiting":50}}}]}
+                    """.getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(store("cloud s/+").load()).singleElement().returns(50L, Site::waiting);
     }
 
     private SiteStore store(String origin) {

@@ -22,7 +22,7 @@ class SiteTest {
     })
     void lowDiskSpaceAndAnExpiredCertificateNeedAttention(long megabytes, int days, @Nullable String reason) {
         Report.Instance instance =
-                new Report.Instance(null, null, null, megabytes << 20, NOW.plus(Duration.ofDays(days)));
+                new Report.Instance(null, null, null, megabytes << 20, NOW.plus(Duration.ofDays(days)), null);
         Site site = new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(), instance), false);
 
         assertThat(site.reason()).isEqualTo(reason);
@@ -32,7 +32,7 @@ class SiteTest {
     @Test
     void aFailingBridgeDoesNotHideTheProblemOfItsSite() {
         Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0);
-        Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null);
+        Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null, null);
 
         assertThat(new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(down), instance), false).reason())
                 .isEqualTo("only 40 MB of disk space are free; up: disconnected");

@@ -58,6 +58,51 @@ class DeviceFilterScenariosTest extends DeviceQueueScenario {
     }
 
     @Test
+    void aPlainFilterFollowsARenamedQueueWhoseRuleHasTheFormerName() {
+        allowed = "$queue/q/d/0/#";
+        start(DEVICES);
+        ModelFirmware connected = pump("d/0/cmd/#");
+        connected.wake();
+        send("a");
+
+        site.reload(queue(DEVICES + ", renamed_from = q").replace("declare.q ", "declare.commands "));
+        site.run(ofSeconds(5));
+        send("b");
+        assertThat(connected.received).containsExactly("a", "b");
+
+        connected.disconnect();
+        ModelFirmware returning = pump("d/0/cmd/+");
+        returning.wake();
+        site.run(ofSeconds(1));
+        send("c");
+        assertThat(returning.received).containsExactly("c");
+    }
+
+    @Test
+    void aRefusalNamesItsDenyRule() {
+        more = "listener.rules = [{ allow = true, topics = [x] }, { allow = false, topics = [\"$queue/q/d/0/#\"] }]";
+        start(DEVICES);
+
+        pump("d/0/cmd/#").cycle(1, 0);
+
+        assertThat(site.listener.clientProblems()).contains("refused the subscription", "listener.rules[1]");
+    }
+
+    @Test
+    void aRefusalLeavesTheStatusWhenItsSubscriptionIsGranted() {
+        start(DEVICES);
+        ModelFirmware pump = pump("d/0/set");
+        pump.cycle(1, 0);
+        assertThat(site.listener.clientProblems()).contains("refused the subscription");
+
+        more = SETTINGS;
+        site.reload(queue(DEVICES));
+        pump.cycle(1, 0);
+
+        assertThat(site.listener.clientProblems()).doesNotContain("refused the subscription");
+    }
+
+    @Test
     void theGroupWaitsForALaterSubscription() {
         start(DEVICES);
         send("a", "b");

@@ -268,8 +268,9 @@ class SessionScenariosTest {
 
     private void changeShareGroup() {
         site.clustered = true;
-        site.start(down("down", "\"cmd/#\""));
-        site.reload(down("down", "\"cmd/+\""));
+        String prefix = "remotes.cloud.clientid_prefix = site-\n";
+        site.start(prefix + down("down", "\"cmd/#\""));
+        site.reload(prefix + down("down", "\"cmd/+\""));
     }
 
     private boolean hasEarlierShareGroup() {

@@ -11,6 +11,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
+import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;
@@ -54,12 +55,19 @@ class GroupController {
     private static final int MAX_PAGE_SIZE = 1_000;
 
     private final MessageQueues queues;
+    private final QueueSubscriptions names;
     private final QueueRouting routing;
     private final ClientsController clients;
     private final MessageClock clock;
 
-    GroupController(MessageQueues queues, QueueRouting routing, ClientsController clients, MessageClock clock) {
+    GroupController(
+            MessageQueues queues,
+            QueueSubscriptions names,
+            QueueRouting routing,
+            ClientsController clients,
+            MessageClock clock) {
         this.queues = queues;
+        this.names = names;
         this.routing = routing;
         this.clients = clients;
         this.clock = clock;
@@ -114,15 +122,23 @@ class GroupController {
                 views(waiting, false, request),
                 queue.deliveries(waiting.found()),
                 views(dead, true, request),
-                settings.deadLetterQueue(),
+                currentName(settings.deadLetterQueue()),
                 List.of(),
-                settings.outcomeQueue(),
+                currentName(settings.outcomeQueue()),
                 List.of(),
                 List.of(),
                 warnings,
                 queues.find(settings.name()).map(view -> view.stats().problem()).orElse(null),
                 group.device(settings),
                 null);
+    }
+
+    /** Dead letters and outcomes follow a renamed queue. */
+    private @Nullable String currentName(@Nullable String queue) {
+        if (queue == null) {
+            return null;
+        }
+        return names.settingsOf(queue).map(MessageQueueSettings::name).orElse(queue);
     }
 
     private static String incomplete(String what, TopicFilter filter) {

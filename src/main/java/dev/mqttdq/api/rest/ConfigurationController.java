@@ -85,6 +85,8 @@ class ConfigurationController {
             List<String> usersAdded,
             List<String> passwordsChanged,
             List<String> permissionsWidened,
+            List<String> accessGained,
+            List<String> accessLost,
             List<String> losses,
             List<String> notices) {}
 
@@ -191,6 +193,8 @@ class ConfigurationController {
                 change.access().usersAdded(),
                 change.access().passwordsChanged(),
                 change.access().permissionsWidened(),
+                change.access().gained(),
+                change.access().lost(),
                 change.losses(),
                 Stream.of(
                                 change.losses().stream(),

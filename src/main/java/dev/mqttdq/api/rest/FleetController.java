@@ -132,7 +132,7 @@ class FleetController {
                 view.status(site).label(),
                 contact == null ? null : contact.truncatedTo(ChronoUnit.SECONDS),
                 report == null ? null : report.version(),
-                report == null ? null : site.sum(Report.Bridge::waiting),
+                report == null ? null : site.waiting(),
                 report == null ? null : site.oldestAgeMs(),
                 report == null ? null : site.sum(Report.Bridge::drop),
                 report == null ? null : site.sum(Report.Bridge::deadLetters),

@@ -51,7 +51,7 @@ public final class StatusRules {
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
             new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
             new Rule(Finding.AWAITING_SUBSCRIBER, StatusRules::awaitsSubscriber),
-            new Rule(Finding.STALLED, BridgeSnapshot::stalled),
+            new Rule(Finding.STALLED, bridge -> bridge.stalled() && !isRejecting(bridge)),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
             new Rule(Finding.SOURCE_WARNING, bridge -> sourceWarning(bridge) != null),
@@ -299,6 +299,12 @@ public final class StatusRules {
         Losing losing = losses.losing();
         boolean keepsDeadLetters = losses.deadLetters() > 0 && losses.lastDeadLetter() != null;
         return losing != null && Losses.makesDeadLetters(losing.reason()) && keepsDeadLetters;
+    }
+
+    /** A remote that answers with errors has not stalled, also if only rejected messages are left. */
+    private static boolean isRejecting(BridgeSnapshot bridge) {
+        DeliveryProblem problem = remoteProblem(bridge);
+        return problem != null && problem.cause() == DeliveryProblem.Cause.REJECTED;
     }
 
     private static boolean isRemoteUnstable(BridgeSnapshot bridge) {

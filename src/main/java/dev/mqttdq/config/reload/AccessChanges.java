@@ -3,7 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.PasswordFile;
-import dev.mqttdq.config.advice.DefeatedDenyRules;
+import dev.mqttdq.config.advice.PermissionChanges;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
@@ -16,21 +16,27 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.event.Level;
 
 /**
- * How a new configuration widens access to the listener. An earlier version of the file also brings back the users and
+ * How a new configuration changes access to the listener. An earlier version of the file also brings back the users and
  * passwords that were revoked since.
  *
  * @param usersAdded the users who get an account
  * @param passwordsChanged the users whose password hash is replaced
  * @param permissionsWidened the users who are named in a new allow rule, or in a deny rule that no longer decides
  * @param notices the changes that concern no single user
+ * @param gained what the rules newly allow, in sentences
+ * @param lost who can no longer log in, publish or consume, in sentences
  */
 public record AccessChanges(
-        List<String> usersAdded, List<String> passwordsChanged, List<String> permissionsWidened, List<String> notices) {
+        List<String> usersAdded,
+        List<String> passwordsChanged,
+        List<String> permissionsWidened,
+        List<String> notices,
+        List<String> gained,
+        List<String> lost) {
 
     public static AccessChanges between(Listener before, Listener after) {
         List<String> added = new ArrayList<>();
@@ -57,7 +63,9 @@ public record AccessChanges(
         if (before.ssl().requiresClientCertificate() && !after.ssl().requiresClientCertificate()) {
             notices.add("The listener will no longer require client certificates");
         }
-        return new AccessChanges(added, changed, widened(before, after), notices);
+        PermissionChanges permissions = PermissionChanges.between(before, after);
+        return new AccessChanges(
+                added, changed, widened(before, after), notices, permissions.gained(), permissions.lost());
     }
 
     /** Warns of the users who leave {@code listener.users}, but are in the password file. */
@@ -121,8 +129,8 @@ public record AccessChanges(
     private static List<String> widened(Listener before, Listener after) {
         Set<Rule> formerRules = new HashSet<>(before.rules());
         Stream<Rule> granted = after.rules().stream().filter(rule -> rule.allow() && !formerRules.contains(rule));
-        Set<Rule> lifted = effectiveDenyRules(before.rules());
-        lifted.removeAll(effectiveDenyRules(after.rules()));
+        Set<Rule> lifted = new HashSet<>(PermissionChanges.effectiveDenyRules(before.rules()));
+        PermissionChanges.effectiveDenyRules(after.rules()).forEach(lifted::remove);
         Stream<Rule> deleted = before.rules().stream()
                 .filter(rule -> !rule.allow() && !after.rules().contains(rule));
         boolean hasOtherUsers = after.ssl().requiresClientCertificate() || after.passwordFile() != null;
@@ -135,13 +143,5 @@ public record AccessChanges(
                 .distinct()
                 .sorted()
                 .toList();
-    }
-
-    private static Set<Rule> effectiveDenyRules(List<Rule> rules) {
-        return new HashSet<>(IntStream.range(0, rules.size())
-                .filter(index -> !rules.get(index).allow()
-                        && DefeatedDenyRules.defeating(rules, index).isEmpty())
-                .mapToObj(rules::get)
-                .toList());
     }
 }

@@ -51,6 +51,14 @@ public final class ClientProblems {
         });
     }
 
+    /** Removes those of the client's problems whose message starts with this text. */
+    public synchronized void remove(String client, String messageStart) {
+        groups.values()
+                .forEach(byClient -> byClient.entrySet()
+                        .removeIf(entry -> entry.getKey().client.equals(client)
+                                && entry.getValue().warning.message().startsWith(messageStart)));
+    }
+
     /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */
     public synchronized List<Warning> recent(long nowNanos) {
         return visible(nowNanos).map(Problem::warning).toList();

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
@@ -285,6 +286,14 @@ public final class AccessControl {
                 && !rule.allow()
                 && rule.username() != null
                 && rule.username().equals(client.username());
+    }
+
+    /** The index of the deny rule that decides on this subscription; empty if an allow rule or the default does. */
+    public OptionalInt denyingRule(ClientName client, String filter) {
+        Rule rule = firstMatch(client, false, filter);
+        return rule == null || rule.allow()
+                ? OptionalInt.empty()
+                : OptionalInt.of(settings.rules().indexOf(rule));
     }
 
     private @Nullable Rule firstMatch(ClientName client, boolean publish, String filter) {

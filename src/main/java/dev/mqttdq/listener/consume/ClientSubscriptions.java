@@ -133,6 +133,8 @@ public final class ClientSubscriptions {
                 reason = reason == null ? rejection.reason() : reason;
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
                 code = mqtt5 ? rejection.code() : SubAck.UNSPECIFIED_ERROR;
+            } else {
+                context.reports().grantedSubscription(client.toString(), topic);
             }
             codes.add(Byte.toUnsignedInt(code.byteValue()));
         }
@@ -153,8 +155,21 @@ public final class ClientSubscriptions {
                         topic,
                         queuesMeantBy(topic),
                         rejection.reason(),
-                        rejection.advice(),
+                        adviceOn(topic, rejection),
                         isLockedOut(topic)));
+    }
+
+    /** Names the deny rule that decides, if there is one. Only the operator sees this. */
+    private String adviceOn(String asked, Rejection rejection) {
+        if (!rejection.equals(Rejection.NOT_ALLOWED)) {
+            return rejection.advice();
+        }
+        return aclTopics(asked)
+                .flatMapToInt(topic -> context.access().get().denyingRule(client, topic).stream())
+                .mapToObj(index ->
+                        "The deny rule listener.rules[" + index + "] matches first; change it, or the client's topic")
+                .findFirst()
+                .orElse(rejection.advice());
     }
 
     private @Nullable Rejection subscribe(String asked, Options options) {
@@ -296,6 +311,11 @@ public final class ClientSubscriptions {
     }
 
     private boolean isLockedOut(String asked) {
+        return aclTopics(asked).anyMatch(topic -> context.access().get().locksOut(client, false, topic));
+    }
+
+    /** The subscription in the form that the rules name, for each queue that it can mean. */
+    private Stream<String> aclTopics(String asked) {
         Stream<QueueTopic> topics = QueueTopic.parse(asked)
                 .map(Stream::of)
                 .orElseGet(() -> context.subscriptions().groupedQueues().stream()
@@ -304,7 +324,7 @@ public final class ClientSubscriptions {
                                         .flatMap(topic -> topic.wholeGroupIn(queue))
                                         .isPresent())
                         .flatMap(queue -> QueueTopic.parse("$queue/" + queue.name() + "/" + asked).stream()));
-        return topics.anyMatch(topic -> context.access().get().locksOut(client, false, topic.aclTopic()));
+        return topics.map(QueueTopic::aclTopic);
     }
 
     /** A queue stores all messages of its filter, so only a client that may subscribe to that filter may create it. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The queues that a topic of a SUBSCRIBE means, or why there is none. */
@@ -52,7 +53,7 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
         List<Resolved> partly = new ArrayList<>();
         Rejection otherwise = Rejection.NO_QUEUE;
         for (MessageQueueSettings queue : queues) {
-            QueueTopic topic = QueueTopic.ofPlain(queue.name(), filter).orElse(null);
+            QueueTopic topic = topicIn(queue, filter, queues, acl).orElse(null);
             if (!queue.servesDevices() || topic == null || !topic.overlaps(queue)) {
                 continue;
             }
@@ -69,5 +70,26 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
         // A filter that is meant for one queue must not dead-letter the commands of another that it merely overlaps.
         List<Resolved> matching = covered.isEmpty() ? partly : covered;
         return matching.isEmpty() ? otherwise : new Granted(List.copyOf(matching));
+    }
+
+    /**
+     * The filter as a subscription to this queue. The rules may still have the queue's former name, which serves its
+     * subscriptions until another queue takes it.
+     */
+    private static Optional<QueueTopic> topicIn(
+            MessageQueueSettings queue,
+            String filter,
+            List<MessageQueueSettings> queues,
+            Function<QueueTopic, Set<Scope>> acl) {
+        Optional<QueueTopic> current = QueueTopic.ofPlain(queue.name(), filter);
+        String former = queue.renamedFrom();
+        if (former == null || queues.stream().anyMatch(other -> other.name().equals(former))) {
+            return current;
+        }
+        Predicate<QueueTopic> isAllowed =
+                topic -> acl.apply(topic.wholeGroupIn(queue).orElse(topic)).contains(Scope.ONE_GROUP);
+        return current.filter(isAllowed)
+                .or(() -> QueueTopic.ofPlain(former, filter).filter(isAllowed))
+                .or(() -> current);
     }
 }

@@ -327,11 +327,18 @@ public final class ClientReports {
 
     private void showRefusedSubscription(
             String client, String topic, List<String> queues, String reason, String advice) {
-        String event =
-                "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic);
-        Warning warning = WarningKind.SUBSCRIPTION_REFUSED.with(event + ": " + reason, advice);
+        Warning warning = WarningKind.SUBSCRIPTION_REFUSED.with(refusalOf(client, topic) + reason, advice);
         List<String> flows = queues.stream().map(ListenerSources::nameOfQueue).toList();
         problems.add(client, warning, flows, nanoTime.getAsLong());
+    }
+
+    private static String refusalOf(String client, String topic) {
+        return "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic) + ": ";
+    }
+
+    /** Ends the report of an earlier refusal of this subscription. */
+    public void grantedSubscription(String client, String topic) {
+        problems.remove(client, refusalOf(client, topic));
     }
 
     /** The subscription is granted, because its queue may still be created or changed. */

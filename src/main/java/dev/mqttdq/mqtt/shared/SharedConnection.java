@@ -171,7 +171,7 @@ public final class SharedConnection {
         user.left();
         notifyUsers(new RemoteException(
                 RemoteException.Reason.CONNECTION_LOST,
-                "connection lost: another user of the shared connection timed out or failed"));
+                "connection lost: the broker did not respond in time, or the connection failed"));
     }
 
     /** Returns false once for each member after the broker has started a new session. */

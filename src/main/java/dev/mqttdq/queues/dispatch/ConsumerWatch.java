@@ -132,7 +132,8 @@ final class ConsumerWatch {
                     : "some messages are being retried";
             found.computeIfAbsent(
                     QueueFinding.Kind.RETRYING,
-                    kind -> kind.with(effect + " (" + Printable.of(failure) + "); check that consumer"));
+                    kind -> kind.with(effect + " (" + Printable.of(failure)
+                            + "); check that consumer, or set max_deliveries to turn such messages into dead letters"));
         }
         return List.copyOf(found.values());
     }

@@ -111,8 +111,10 @@ class FindingListTest {
                 .connector(CONNECTED, Cause.INVALID_TOPIC, "stray has no level 3")
                 .connector(CONNECTED, Cause.REJECTED, "refused with 135");
 
-        assertThat(bridge.build().statusReason()).endsWith("refused with 135");
-        assertThat(kinds(bridge)).containsExactly("stalled", "invalid_topics");
+        assertThat(bridge.build().statusReason())
+                .startsWith("The remote refuses some messages")
+                .endsWith("refused with 135");
+        assertThat(kinds(bridge)).containsExactly("refusing", "invalid_topics");
     }
 
     @Test

@@ -14,6 +14,7 @@ class AccessChangesTest {
 
     private static final String PEER = "ssl { certfile = c, keyfile = k, cacertfile = ca, verify = verify_peer }, ";
     private static final String ALLOW = "{ allow = true, publish = true, topics = [\"d/${username}\"] }";
+    private static final String JOBS = "{ allow = true, username = worker, topics = [\"$queue/jobs\"] }";
     private static final String LOCK_OUT = "{ allow = false, username = pump-3, publish = true, topics = [\"#\"] }";
 
     @TempDir
@@ -24,7 +25,13 @@ class AccessChangesTest {
         assertThat(between(
                         "users { same = \"{noop}1\", rotated = \"{noop}new\", gone = \"{noop}1\" }",
                         "users { same = \"{noop}1\", rotated = \"{noop}old\", revoked = \"{noop}1\" }"))
-                .isEqualTo(new AccessChanges(List.of("revoked"), List.of("rotated"), List.of(), List.of()));
+                .isEqualTo(new AccessChanges(
+                        List.of("revoked"),
+                        List.of("rotated"),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of("The user gone loses its password, and is disconnected")));
     }
 
     @Test
@@ -37,6 +44,26 @@ class AccessChangesTest {
                         .permissionsWidened())
                 .containsExactly("pump-3");
         assertThat(between(open, lockedOut).permissionsWidened()).isEmpty();
+    }
+
+    @Test
+    void saysWhatARuleWithoutAUserOpens() throws IOException {
+        AccessChanges changes =
+                between(PEER + "rules = [" + JOBS + "]", PEER + "rules = [{ allow = true, topics = [\"$queue/#\"] }]");
+
+        assertThat(changes.gained()).containsExactly("Every user may now consume $queue/#");
+        assertThat(changes.lost()).isEmpty();
+    }
+
+    @Test
+    void saysWhomATypoOrADenyRuleLocksOut() throws IOException {
+        String rules = PEER + "rules = [" + JOBS + "]";
+
+        assertThat(between(rules, rules.replace("jobs", "jbos")).lost())
+                .containsExactly("The user worker may no longer consume $queue/jobs; its consumers are disconnected");
+        assertThat(between(PEER + "rules = [" + ALLOW + "]", PEER + "rules = [" + LOCK_OUT + "," + ALLOW + "]")
+                        .lost())
+                .containsExactly("The user pump-3 may no longer publish to #; such messages are refused");
     }
 
     @Test
