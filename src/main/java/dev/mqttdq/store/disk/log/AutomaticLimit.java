@@ -83,8 +83,10 @@ final class AutomaticLimit {
         return growth != Growth.NONE && bytes > guaranteedBytes / 2;
     }
 
-    void beforeAppend() {
-        if (isNear() || Math.abs(clock.millis() - checkedAtMillis) >= SMALL_LOG_CHECK_MILLIS) {
+    void beforeAppend(long bytes) {
+        // No drop may rest on an earlier measurement.
+        boolean mayDrop = isNear() || bytes > guaranteedBytes / 4;
+        if (mayDrop || Math.abs(clock.millis() - checkedAtMillis) >= SMALL_LOG_CHECK_MILLIS) {
             check();
         }
     }

@@ -258,8 +258,9 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public CompletableFuture<int[]> append(List<Append> batch) {
-        automaticLimit.beforeAppend();
-        requireRoom(batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES);
+        long bytes = batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES;
+        automaticLimit.beforeAppend(bytes);
+        requireRoom(bytes);
         try {
             journal.prepare(segments.endOffset(), settings.syncAlways());
             int[] sizes = segments.append(
