@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The backlog stays on disk during a rebuild, and the broker session holds new messages. A stock broker holds no
  * QoS 0 message, so a change that concerns only the destination keeps the source connected. A disabled bridge's
- * queue is set aside. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on the thread
- * {@code bridge-manager}.
+ * queue is set aside. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on
+ * the thread {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 

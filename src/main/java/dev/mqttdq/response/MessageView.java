@@ -15,7 +15,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param size Payload size in bytes
  * @param reason Why the message was dead-lettered
  * @param deliveredAt When a kept message was delivered
- * @param state {@code waiting}, {@code inflight}, {@code dead} or {@code delivered}; absent in an export of one state
+ * @param state "waiting", "inflight", "dead" or "delivered"; absent in an export of one state
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)

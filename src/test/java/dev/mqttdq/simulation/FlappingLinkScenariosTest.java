@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,13 +140,15 @@ class FlappingLinkScenariosTest {
     })
     void aMessageThatCutsHaveParkedIsSoonRetriedOnANewConnection(int seed, int qos, String setting) throws IOException {
         startAndFlap(seed, UP + "bridges.up { %s }".formatted(setting));
-        Consumer<Link.Connection> flapping = site.uplink.onConnect;
         site.uplink.onConnect = connection -> site.scheduler.after(ofMillis(1_150), connection::reset);
         publishLive(1, qos);
         site.run(ofSeconds(90));
         assertThat(site.bridge("up").connectors().toString()).contains("the connection fails after publishing");
 
-        site.uplink.onConnect = flapping;
+        // The site's generator also serves its disk, so an unrelated write would change these lifetimes.
+        Random lifetimes = new Random(seed);
+        site.uplink.onConnect = connection -> site.scheduler.after(
+                ofMillis(500 + lifetimes.nextInt(3_500)), seed % 2 == 0 ? connection::reset : connection::close);
 
         // Without progress, each connection takes a token of the connect budget.
         int before = site.connectionAttempts;

@@ -120,7 +120,7 @@ class LinkScenariosTest {
 
     @Test
     void aConfiguredMqtt311IsNoDowngrade() throws IOException {
-        site.start(UP);
+        site.start(UP + "bridges.up.proto_ver = v4");
 
         awaitOk(ofSeconds(10), "up");
 
@@ -417,7 +417,7 @@ class LinkScenariosTest {
         refuseDots();
         site.start(DOWN);
         awaitOk(ofSeconds(10), "down");
-        assertThat(warning("down", "client_id_substituted").message()).contains("mqtt-dq-cloud_down-");
+        assertThat(warning("down", "client_id_substituted").message()).contains("dq-00000000-cloud_down-");
         site.stop();
         site.cloud.publish("cmd/door", "open");
 
@@ -431,7 +431,7 @@ class LinkScenariosTest {
     void keepsASessionWithADotUntilTheBrokerRefusesIt() throws IOException {
         site.start(DOWN);
         awaitOk(ofSeconds(10), "down");
-        assertThat(site.cloud.clientIds()).containsExactly("mqtt-dq-cloud.down");
+        assertThat(site.cloud.clientIds()).containsExactly("dq-00000000-cloud.down");
 
         refuseDots();
         site.uplink.cut();
@@ -471,7 +471,7 @@ class LinkScenariosTest {
     })
     void aRefusingRemoteGetsAtMostTwelveAttemptsIn100Seconds(boolean onDemand, @Nullable Admission how, boolean wasUp)
             throws IOException {
-        site.start("bridges.up.connect_on_demand = " + onDemand + "\n" + UP + DOWN);
+        site.start((onDemand ? "" : "bridges.up { connect_on_demand = false, proto_ver = v4 }\n") + UP + DOWN);
         if (wasUp) {
             site.run(ofMinutes(2));
             site.connectionAttempts = 0;
@@ -518,7 +518,7 @@ class LinkScenariosTest {
         site.uplink.setState(Link.State.REFUSING);
         site.start(
                 UP
-                        + "remotes.cloud.fallback_servers = [\"127.0.0.1:1\"]\nbridges.up { pool_size = 16, buffer_pool_size = 16 }");
+                        + "remotes.cloud.fallback_servers = [\"127.0.0.1:1\"]\nbridges.up { pool_size = 16, buffer_pool_size = 16, connect_on_demand = false }");
         site.run(ofMinutes(2));
         site.uplink.setState(Link.State.UP);
 

@@ -59,9 +59,9 @@ public final class Network implements AutoCloseable {
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
     /** The watches by the broker's key and server. */
-    private final Map<List<String>, ProbeDrops> probeDrops = new ConcurrentHashMap<>();
-
     private final Map<List<String>, BrokerWatch> watches = new ConcurrentHashMap<>();
+
+    private final Map<List<String>, ProbeDrops> probeDrops = new ConcurrentHashMap<>();
 
     private final List<Consumer<BrokerSettings>> outageListeners = new CopyOnWriteArrayList<>();
 

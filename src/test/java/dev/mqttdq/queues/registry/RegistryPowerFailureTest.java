@@ -12,9 +12,11 @@ import dev.mqttdq.testkit.InMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -50,6 +52,8 @@ class RegistryPowerFailureTest {
         RegistryFile file = new RegistryFile(disk.catalog(), "registry.json");
         IntStream.range(0, 110).forEach(i -> put("id-" + sequence));
         file.write(content());
+        // A change that a kill has interrupted is not confirmed, so a later power failure may still undo it.
+        Set<List<String>> possible = new HashSet<>(Set.of(names(content())));
 
         for (int run = 0; run < 20; run++) {
             alive = true;
@@ -61,16 +65,19 @@ class RegistryPowerFailureTest {
                     disk.failPower();
                 }
             });
-            Content confirmed;
             do {
-                confirmed = content();
+                Content before = content();
                 change(file, random);
+                if (alive && !before.equals(content())) {
+                    possible.clear();
+                }
+                possible.add(names(content()));
             } while (alive);
             disk.reboot();
 
             file = new RegistryFile(disk.catalog(), "registry.json");
             Content recovered = file.read(CONFIGURED, null);
-            assertThat(names(recovered)).as("run %d", run).isIn(names(confirmed), names(content()));
+            assertThat(names(recovered)).as("run %d", run).isIn(possible);
             queues.clear();
             queues.putAll(recovered.queues());
         }

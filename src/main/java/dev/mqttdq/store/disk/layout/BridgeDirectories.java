@@ -119,7 +119,9 @@ public final class BridgeDirectories implements BridgeLogs {
 
     private boolean hasMarkerOf(Path directory, QueueLayout former) {
         try {
-            return new QueueLayout(directory, disk).hasMarkerOf(former);
+            // A bridge shares its marker with the queues that it has set aside.
+            QueueLayout layout = new QueueLayout(directory, disk);
+            return layout.hasMarkerOf(former) && !layout.exists();
         } catch (StorageException e) {
             // An unreadable directory must not stop other bridges. Its own bridge reports the cause.
             log.debug("Cannot read the marker of {}", directory, e);

@@ -118,7 +118,9 @@ class InterruptedLayoutChangeTest {
             }
         } while (!alive);
         disk.beforeSync(0, () -> {});
-        assertThat(recordsOf(target)).isEqualTo(5);
+        // A power failure can undo the rename of a process that was killed before its fsync.
+        assertThat(Stream.of(root, target).distinct().mapToLong(this::recordsOf).sum())
+                .isEqualTo(5);
         assertThat(disk.bridgeLogs().orphans(List.of(root, target))).allMatch(left -> recordsOf(left.directory()) == 0);
     }
 
