@@ -24,8 +24,6 @@ import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -45,7 +43,6 @@ import org.springframework.core.env.Environment;
 @Configuration(proxyBeanMethods = false)
 class ClusterConfiguration {
 
-    private static final Logger log = LoggerFactory.getLogger(ClusterConfiguration.class);
     private static final String KUBERNETES_DISCOVERY = "org.springframework.cloud.kubernetes.fabric8.discovery.";
 
     @Bean

@@ -20,6 +20,9 @@ public interface MessageQueues {
 
     Optional<QueueView> find(String name);
 
+    /** The settings of the queue that has this name, or had it last, wherever it runs. */
+    Optional<MessageQueueSettings> settingsOf(String name);
+
     QueueView create(MessageQueueSettings settings);
 
     /** Changes a queue. Its name, filter and type cannot change. */

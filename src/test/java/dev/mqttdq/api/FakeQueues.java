@@ -194,6 +194,11 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
+    public Optional<MessageQueueSettings> settingsOf(String name) {
+        return find(name).map(queue -> queue.definition().settings());
+    }
+
+    @Override
     public synchronized Optional<QueueView> find(String name) {
         return registry.find(name).map(this::view);
     }

@@ -143,7 +143,8 @@ class MessageQueuesIT {
     @Tag("slow")
     @Tag("ci")
     void aNewPublisherPropertyChangesTheKeysAndReconnects() {
-        String queues = "queues { from_property = \"%s\", declare { state { topic_filter = \"t/#\" } } }";
+        String queues =
+                "queues { from_property = \"%s\", declare.state { topic_filter = \"t/#\", is_lastvalue = true } }";
         try (QueueService service = start(queues.formatted("unknown"));
                 Publisher publisher = Publisher.to(local)) {
             service.await("state", QueueStats::localConnected);

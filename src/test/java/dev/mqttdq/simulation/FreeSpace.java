@@ -18,7 +18,7 @@ final class FreeSpace {
     private static final long GUARANTEED_BYTES = 64 << 10;
 
     private final Map<String, SimulatedDisk> disks = new HashMap<>();
-    private final Map<PartitionLog, SimulatedDisk> automatic = new IdentityHashMap<>();
+    private final IdentityHashMap<PartitionLog, SimulatedDisk> automatic = new IdentityHashMap<>();
 
     /** @param random its own, so that the other choices of a seed stay as they are */
     void vary(String host, SimulatedDisk disk, Scheduler scheduler, Random random) {

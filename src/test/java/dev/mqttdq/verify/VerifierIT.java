@@ -86,6 +86,7 @@ class VerifierIT {
                   legacy.server = "%s"
                   silent.server = "%s"
                 }
+                bridges.v4.proto_ver = v4
                 bridges.v5.proto_ver = v5
                 bridges.latest.queue.keep = latest
                 """.formatted(

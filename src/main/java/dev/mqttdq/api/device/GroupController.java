@@ -11,7 +11,6 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
-import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;
@@ -55,19 +54,13 @@ class GroupController {
     private static final int MAX_PAGE_SIZE = 1_000;
 
     private final MessageQueues queues;
-    private final QueueSubscriptions names;
     private final QueueRouting routing;
     private final ClientsController clients;
     private final MessageClock clock;
 
-    GroupController(
-            MessageQueues queues,
-            QueueSubscriptions names,
-            QueueRouting routing,
-            ClientsController clients,
-            MessageClock clock) {
+    GroupController(MessageQueues queues, QueueRouting routing, ClientsController clients, MessageClock clock) {
+
         this.queues = queues;
-        this.names = names;
         this.routing = routing;
         this.clients = clients;
         this.clock = clock;
@@ -138,7 +131,7 @@ class GroupController {
         if (queue == null) {
             return null;
         }
-        return names.settingsOf(queue).map(MessageQueueSettings::name).orElse(queue);
+        return queues.settingsOf(queue).map(MessageQueueSettings::name).orElse(queue);
     }
 
     private static String incomplete(String what, TopicFilter filter) {

@@ -268,7 +268,9 @@ public final class ServiceClient {
                     ExitCode.UNREACHABLE,
                     "The service at " + base + " requires TLS. Use an https:// URL, or none. " + TRUST_ADVICE);
         }
-        String message = explained ? ": " + Json.read(error).path("message").asString("") : "";
+        String message = error != null && explained
+                ? ": " + Json.read(error).path("message").asString("")
+                : "";
         boolean unknownRoute = !explained || message.endsWith("No such endpoint");
         if (status == HttpURLConnection.HTTP_NOT_FOUND && unknownRoute && path.contains(API)) {
             message += ". The URL must be that of the web UI's port (default 8080, not the management port),"

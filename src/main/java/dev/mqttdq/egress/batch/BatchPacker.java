@@ -319,7 +319,7 @@ final class BatchPacker {
     private void dropUndeliverable(StreamCursor cursor, long nowMillis) {
         BridgeSettings current = settings.get();
         cursor.removeIf(stored -> {
-            Outgoing.Impossible unwanted = Outgoing.EXCLUDED;
+            Outgoing.Impossible unwanted = Outgoing.excluded();
             if (!context.sending().excluded().test(stored.message().topic())) {
                 unwanted = Outgoing.expiry(
                         stored.message().correctedBy(context.runtime().messageClock()), current, nowMillis);
@@ -337,7 +337,7 @@ final class BatchPacker {
 
     private Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
         if (context.sending().excluded().test(stored.message().topic())) {
-            return Outgoing.EXCLUDED;
+            return Outgoing.excluded();
         }
         ApplicationMessage forwarded = context.forwarded(cursor.feed, stored, settings.get());
         Outgoing outgoing = Outgoing.inBatch(forwarded, settings.get(), nowMillis)

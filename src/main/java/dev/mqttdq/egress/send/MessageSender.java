@@ -391,7 +391,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     private Outgoing outgoing(PartitionFeed feed, StoredMessage stored, PublishingConnection connection) {
         if (context.sending().excluded().test(stored.message().topic())) {
-            return Outgoing.EXCLUDED;
+            return Outgoing.excluded();
         }
         Outgoing outgoing = Outgoing.of(
                         context.forwarded(feed, stored, settings),

@@ -26,7 +26,9 @@ public sealed interface Outgoing {
 
     record Impossible(DropReason reason, String detail) implements Outgoing {}
 
-    Impossible EXCLUDED = new Impossible(DropReason.EXCLUDED, "exclude_topic excludes its topic");
+    static Impossible excluded() {
+        return new Impossible(DropReason.EXCLUDED, "exclude_topic excludes its topic");
+    }
 
     /** @param nowMillis wall clock, in milliseconds since the epoch */
     static Outgoing of(ApplicationMessage message, BridgeSettings settings, Connack limits, long nowMillis) {

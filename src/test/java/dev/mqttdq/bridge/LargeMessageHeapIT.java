@@ -1,4 +1,4 @@
-package dev.mqttdq.upgrade;
+package dev.mqttdq.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,26 +12,25 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Setups that release 9966f4f ran. */
+/** The heap limits the size of a message. */
 @Tag("slow")
 @Tag("ci")
-class ReleasedSetupsIT {
+class LargeMessageHeapIT {
 
     @ParameterizedTest
     @CsvSource({"256m, 2, 0", "96m, 1, 1"})
-    void aSixMegabyteMessageToARemoteNamedLocalIsForwardedOrCounted(
-            String heap, int forwarded, int dropped, @TempDir Path directory) {
+    void aSixMegabyteMessageIsForwardedOrCounted(String heap, int forwarded, int dropped, @TempDir Path directory) {
         try (TestBroker local = TestBroker.started();
                 TestBroker remote = TestBroker.started();
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local);
-                ServiceProcess service = ServiceProcess.builder("released-" + heap, directory.resolve("data"))
+                ServiceProcess service = ServiceProcess.builder("heap-" + heap, directory.resolve("data"))
                         .packaged()
                         .jvmOption("-Xmx" + heap)
                         .config("""
                         local.server = "%s"
-                        remotes.local.server = "%s"
-                        bridges.up { remote = local, filter_topic = "a/#", remote_topic = "${topic}" }
+                        remotes.cloud.server = "%s"
+                        bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
                         """.formatted(local.address(), remote.address()))
                         .start()
                         .awaitReady()) {
@@ -42,7 +41,6 @@ class ReleasedSetupsIT {
 
             service.status().await("up", stats -> stats.publish() == forwarded && stats.drop() == dropped);
             assertThat(cloud.awaitSize(forwarded).size()).isEqualTo(forwarded);
-            assertThat(service.log()).contains("remotes.local: this name is deprecated");
             assertThat(service.log().contains("max_packet_size")).isEqualTo(dropped > 0);
         }
     }
