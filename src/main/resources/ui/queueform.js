@@ -169,11 +169,12 @@ function body(values, before) {
     const value = values[key] ?? '';
     if (String(value) !== String(before[key] ?? '')) {
       const [group, name] = key.split('.');
-      const typed = /^-?\d{1,15}$/.test(value) ? Number(value) : value;
+      const given = value === '' ? null : value;
+      const typed = /^-?\d{1,15}$/.test(value) ? Number(value) : given;
       if (name) {
         result[group] = {...result[group], [name]: typed};
       } else {
-        result[key] = TEXTS.includes(key) ? value : typed;
+        result[key] = TEXTS.includes(key) ? given : typed;
       }
     }
   }

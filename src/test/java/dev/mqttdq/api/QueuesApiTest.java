@@ -179,6 +179,9 @@ class QueuesApiTest {
 
         assertThat(response.body())
                 .contains("\"consumer_max_inflight\":3", "{\"max_message_count\":5,\"max_message_bytes\":1024,");
+        assertThat(http.send("PATCH", PluginApi.ROOT + "/queue/a", "{\"limits\": {\"max_message_count\": null}}")
+                        .body())
+                .contains("{\"max_message_count\":\"infinity\",\"max_message_bytes\":1024,");
         assertRefusal(http.send("PATCH", PluginApi.ROOT + "/queue/a", "{\"topic_filter\": \"u\"}"), 400, "BAD_REQUEST");
     }
 

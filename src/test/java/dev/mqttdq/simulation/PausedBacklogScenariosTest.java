@@ -60,7 +60,7 @@ class PausedBacklogScenariosTest {
         publishLive(liveRate, 170);
 
         assertThat(receivedBacklog()).isEqualTo(BACKLOG);
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain(OLD_FILTER);
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain(OLD_FILTER);
     }
 
     @Test
@@ -116,7 +116,7 @@ class PausedBacklogScenariosTest {
         site.begin(WIDENED);
         publishLive(liveRate, 50);
 
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain(OLD_FILTER);
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain(OLD_FILTER);
     }
 
     @Test
@@ -129,7 +129,7 @@ class PausedBacklogScenariosTest {
         }
 
         assertThat(receivedBacklog()).isEqualTo(BACKLOG);
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain(OLD_FILTER);
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain(OLD_FILTER);
     }
 
     @Test
@@ -143,7 +143,7 @@ class PausedBacklogScenariosTest {
         site.begin(WIDENED);
         publishLive(50, 50);
 
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain(OLD_FILTER);
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain(OLD_FILTER);
     }
 
     @Test

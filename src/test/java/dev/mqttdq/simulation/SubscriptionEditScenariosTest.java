@@ -116,7 +116,7 @@ class SubscriptionEditScenariosTest {
         }
         site.run(Duration.ofMinutes(6));
         assertThat(new HashSet<>(site.local.values("a/#"))).hasSize(200);
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain("a/east/#");
     }
 
     @Test
@@ -178,7 +178,7 @@ class SubscriptionEditScenariosTest {
             site.run(ofMillis(70));
         }
 
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain("a/east/#");
     }
 
     @Test
@@ -192,7 +192,7 @@ class SubscriptionEditScenariosTest {
             site.uplink.cut();
         }
 
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain("a/east/#");
     }
 
     @Test
@@ -232,7 +232,7 @@ class SubscriptionEditScenariosTest {
             site.run(ofSeconds(periodSeconds));
         }
 
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain("a/east/#");
         assertThat(receivedFromRemote()).containsAll(published);
     }
 
@@ -285,9 +285,9 @@ class SubscriptionEditScenariosTest {
         site.begin(down(WHOLE) + LEGACY_CLOUD);
 
         publishAtRemote(750, ofMillis(40));
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).contains("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).contains("a/east/#");
         publishAtRemote(375, ofMillis(40));
-        assertThat(site.cloud.filtersOf("mqtt-dq-cloud.one")).doesNotContain("a/east/#");
+        assertThat(site.cloud.filtersOf("dq-00000000-cloud.one")).doesNotContain("a/east/#");
     }
 
     @Test
@@ -354,7 +354,7 @@ class SubscriptionEditScenariosTest {
         publishAtRemote(600, ofMillis(80));
 
         assertThat(site.cloud.model.sessions.get("new-cloud.one").queued.size()).isLessThan(100);
-        assertThat(site.cloud.clientIds()).contains("mqtt-dq-cloud.one");
+        assertThat(site.cloud.clientIds()).contains("dq-00000000-cloud.one");
     }
 
     @ParameterizedTest

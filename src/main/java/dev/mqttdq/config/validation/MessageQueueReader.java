@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +85,7 @@ public final class MessageQueueReader {
         }
         Map<String, Object> values = queue(EffectiveConfiguration.queue(present, Map.of()), findings);
         values.keySet().retainAll(staying);
+        nullKeys("", tree).filter(key -> !LASTING.contains(key)).forEach(values::remove);
         if (!present.servesDevices()) {
             // Unchanged defaults must not override those of consumers = devices.
             values.entrySet()
@@ -92,6 +94,17 @@ public final class MessageQueueReader {
         }
         values.putAll(queue(tree, findings));
         return read(present.name(), values, new SettingsReader(findings, configured), findings);
+    }
+
+    /** The keys that are set to null, which selects their default as in a JSON Merge Patch. */
+    private static Stream<String> nullKeys(String path, Map<?, ?> tree) {
+        return tree.entrySet().stream().flatMap(entry -> {
+            String key = SettingsTree.dotted(path, String.valueOf(entry.getKey()));
+            if (entry.getValue() instanceof Map<?, ?> below) {
+                return nullKeys(key, below);
+            }
+            return entry.getValue() == null ? Stream.of(key) : Stream.empty();
+        });
     }
 
     private static boolean isDefault(String key, Object value) {
