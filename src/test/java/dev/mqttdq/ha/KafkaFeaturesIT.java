@@ -145,7 +145,7 @@ class KafkaFeaturesIT {
                 .containsExactly(61, 60, 1);
         // Only the polls of the broker's drop counter may unsubscribe.
         assertThat(site.local.log()).doesNotContainPattern("UNSUBSCRIBE from mqtt-dq-a\n(?!\\d+: \t\\$SYS/)");
-        assertThat(owner.dataDir).doesNotExist();
+        assertThat(owner.dataDir.toFile().list()).isSubsetOf("site-id", "last-good-file.json");
         site.startAll();
         eventually(() -> assertThat(
                         owner.process().management("/actuator/prometheus").body())

@@ -472,7 +472,7 @@ class KubernetesIT {
 
     private static String bridgeWithPassword(String name, String variable) {
         return """
-                remotes.%s { server = "%s:%d", username = rotated, password = "${%s}" }
+                remotes.%s { server = "%s:%d", ssl.enable = false, username = rotated, password = "${%s}" }
                 bridges.%1$s { remote = %1$s, filter_topic = "%1$s/#", remote_topic = "${topic}", pool_size = 1 }
                 """.formatted(name, ControlPlane.HOST, Traffic.REMOTE_PORT, variable);
     }
@@ -557,11 +557,11 @@ class KubernetesIT {
             site.scale(3);
             site.awaitHealthy(3);
             site.awaitQueueBacklog(2);
-            long connections = traffic.connections("mqtt-dq-north ");
+            long connections = traffic.connections("-north ");
             // The running pods still have the old values, and must drain regardless.
             site.rotate("mqtt-dq-login", Map.of("password", "rotated-password", "cluster", "rotated-secret"));
             site.scale(1);
-            await("an unshared subscription").until(() -> traffic.connections("mqtt-dq-north ") > connections);
+            await("an unshared subscription").until(() -> traffic.connections("-north ") > connections);
             site.awaitHealthy(1);
             traffic.assertNothingLost();
             assertThat(traffic.duplicates() - duplicates)

@@ -56,7 +56,7 @@ final class Site {
     String config(String overrides) {
         return """
                 local.server = "%s:%d"
-                remotes.cloud { server = "%1$s:%d", username = site, password = "${EMQXDQ_CLOUD_PASSWORD}" }
+                remotes.cloud { server = "%1$s:%d", ssl.enable = false, username = site, password = "${EMQXDQ_CLOUD_PASSWORD}" }
                 remotes.offline.server = "%1$s:1"
                 bridges.north { remote = cloud, filter_topic = "north/#", remote_topic = "${topic}", pool_size = 1 }
                 bridges.south { remote = cloud, filter_topic = "south/#", remote_topic = "${topic}", pool_size = 1 }

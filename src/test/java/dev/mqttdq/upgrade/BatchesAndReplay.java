@@ -22,6 +22,7 @@ public final class BatchesAndReplay {
      * local one.
      */
     public static final String BRIDGES = """
+            remotes.far.clientid_prefix = mqtt-dq-
             bridges.up {
               remote = far, filter_topic = "a/#", remote_topic = "${topic}", queue.keep_delivered = 36500d, ack_timeout_s = 3
               batch { topic = "batches/site", max_delay = 100ms, receipts = true }

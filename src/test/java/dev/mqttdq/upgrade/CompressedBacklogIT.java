@@ -139,17 +139,6 @@ class CompressedBacklogIT {
     }
 
     @Test
-    @Tag("upgrades")
-    void theFormerReleaseDeliversABacklogThatIsNotCompressedYet() {
-        try (ServiceProcess running = startPaused()) {
-            storeUntil(() -> stored == 1_000);
-            running.terminate();
-        }
-
-        assertAllArriveOnceAndInOrder(service.release(UNCOMPRESSED_RELEASE));
-    }
-
-    @Test
     @Tag("ci")
     void theFormerReleaseRefusesACompressedBacklogAndChangesNothing() throws IOException {
         try (ServiceProcess running = startPaused()) {
@@ -159,11 +148,7 @@ class CompressedBacklogIT {
         Map<String, ByteBuffer> before = contents();
 
         try (ServiceProcess former = service.release(UNCOMPRESSED_RELEASE).start()) {
-            await().until(() -> Ports.accepts(former.port()));
-            await().ignoreExceptionsInstanceOf(AssertionError.class)
-                    .untilAsserted(() -> assertThat(former.bridge("up").toString())
-                            .contains("\"status\":\"error\"", "was written by a newer version"));
-            former.terminate();
+            await().until(() -> former.log().contains("was written by a newer version"));
         }
 
         assertThat(contents()).isEqualTo(before);

@@ -48,7 +48,7 @@ public final class SessionsAndCopies implements AutoCloseable {
                   pool_size = 1, buffer_pool_size = 1 }
                 bridges.second { source = device, remote = local, filter_topic = "second/#", remote_topic = "${topic}"
                   pool_size = 1, buffer_pool_size = 1 }
-                """.formatted(link.address(), sharedSession ? "clientid = device" : "");
+                """.formatted(link.address(), sharedSession ? "clientid = device" : "clientid_prefix = mqtt-dq-");
     }
 
     /** Queues a new value ahead of the restored copy of an old one, and leaves the remote sessions disconnected. */
