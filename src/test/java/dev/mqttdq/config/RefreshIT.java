@@ -108,6 +108,7 @@ class RefreshIT {
                         "--mqtt-dq.remotes.other.server=127.0.0.1:3",
                         "--mqtt-dq.remotes.other.username=site",
                         "--mqtt-dq.remotes.other.password=argument-secret",
+                        "--mqtt-dq.remotes.other.ssl.enable=false",
                         "--mqtt-dq.remotes.other.proxy=http://user:proxy-secret@127.0.0.1:4");
     }
 

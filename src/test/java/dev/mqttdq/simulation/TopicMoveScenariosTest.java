@@ -261,10 +261,12 @@ class TopicMoveScenariosTest {
         assertThat(site.cloud.values("a/+/private")).as("leaked").isEmpty();
     }
 
-    /** Excludes them from each bridge to the cloud. */
+    /** Excludes them from each bridge to the cloud that can receive them. */
     private static String withPrivateTopics(String layout) {
         return layout.replace(EXCLUDE_WEST, "exclude_topic += \"a/west/#\"")
-                .replace("remote = cloud,", "remote = cloud, exclude_topic = [\"a/+/private\"],");
+                .replace(
+                        "remote = cloud, filter_topic = \"a/",
+                        "remote = cloud, exclude_topic = [\"a/+/private\"], filter_topic = \"a/");
     }
 
     private void publish() {

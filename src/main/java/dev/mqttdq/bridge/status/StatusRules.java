@@ -51,6 +51,7 @@ public final class StatusRules {
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
             new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
             new Rule(Finding.AWAITING_SUBSCRIBER, StatusRules::awaitsSubscriber),
+            new Rule(Finding.REFUSING, bridge -> bridge.stalled() && isRejecting(bridge)),
             new Rule(Finding.STALLED, bridge -> bridge.stalled() && !isRejecting(bridge)),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
