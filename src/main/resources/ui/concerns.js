@@ -60,7 +60,8 @@ export function ofQueue(queue) {
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
   return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem,
     findings: stats.findings?.filter(({severity}) => severity !== 'notice').map(ofQueueFinding)
-      .map(finding => finding.kind === 'source' ? {...finding, advice: sourceAdvice(queue) ?? finding.advice} : finding)}
+      .map(finding => finding.kind === 'source' ? {...finding, advice: sourceAdvice(queue) ?? finding.advice} : finding),
+    todo: stats.findings ? null : sourceAdvice(queue)}
     : used >= NEARLY ? {...common, tone: 'error',
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,

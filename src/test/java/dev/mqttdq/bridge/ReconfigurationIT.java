@@ -80,8 +80,10 @@ class ReconfigurationIT {
     @Test
     @Tag("slow")
     void changesOneBridgeUnderLoadWithoutAffectingTheOther() {
+        // With a fixed number of connections, a further one can only be a reconnect.
+        String other = bridge("b", "b/${topic}", "connect_on_demand = false");
         toA.refuse();
-        start(bridge("a", "old/${topic}", ""), bridge("b", "b/${topic}", ""));
+        start(bridge("a", "old/${topic}", ""), other);
         try (Subscriber atRemote = Subscriber.to(remote, "old/#", "new/#", "b/#")) {
             service.status().awaitOk("b");
             publisher.publishEach(400, 1, TOPICS);
@@ -90,8 +92,7 @@ class ReconfigurationIT {
             int connectionsOfB = toB.connections();
 
             publisher.publishEach(100, 1, TOPICS);
-            Reload reload = service.reconfigure(
-                    config(bridge("a", "new/${topic}", "buffer_pool_size = 7"), bridge("b", "b/${topic}", "")));
+            Reload reload = service.reconfigure(config(bridge("a", "new/${topic}", "buffer_pool_size = 7"), other));
 
             assertThat(reload.outcome()).isIn(Reload.Outcome.APPLIED, Reload.Outcome.UNCHANGED);
             service.status().await("a", stats -> stats.enqueue() >= 3000);

@@ -37,6 +37,10 @@ class ProductionGuideIT {
     private static final int OUTAGE = 20_000;
     private static final int PAYLOAD_BYTES = 300;
     private static final int STORED_PER_SECOND = 250;
+
+    /** The page's third step. This backlog arrives in a burst, so the automatic pace would exceed the subscriber. */
+    private static final String RATE = "bridges.to-cloud.max_publish_rate = 200\n";
+
     private static final Duration DRAIN = Duration.ofMinutes(4);
 
     @TempDir
@@ -116,8 +120,9 @@ class ProductionGuideIT {
                 SlowSubscriber application = new SlowSubscriber(cloud.uri(), "app", PASSWORD, STORED_PER_SECOND);
                 Publisher devices =
                         Publisher.withLogin("device", PASSWORD, local).payloadBytes(PAYLOAD_BYTES);
-                ServiceProcess service =
-                        site(productionFile(local, cloud, authority)).start().awaitReady()) {
+                ServiceProcess service = site(productionFile(local, cloud, authority) + RATE)
+                        .start()
+                        .awaitReady()) {
             service.status().awaitOk("to-cloud");
             application.connect();
             application.subscribe("site-1/#");
