@@ -151,6 +151,44 @@ class KafkaMigrationIT {
         }
     }
 
+    @Test
+    void aMigratedBacklogWaitsForTheSubscriberThatItsTopicHad() throws Exception {
+        KafkaCluster kafka = KafkaCluster.shared();
+        writeProperties(kafka, "awaited");
+        try (Site site = new Site(kafka, "awaited", directory, 1, CONFIG);
+                UserShell shell = new UserShell(directory, Map.of());
+                Publisher publisher = Publisher.to(site.local)) {
+            configureDisk(site, 1);
+            try (ServiceProcess old = ServiceProcess.builder("awaited-disk", directory.resolve("data"))
+                            .property(
+                                    "mqtt-dq.config-file",
+                                    directory.resolve("bridges.conf").toString())
+                            .start()
+                            .awaitReady();
+                    Subscriber early = Subscriber.to(site.remote, "a/#")) {
+                eventually(
+                        () -> assertThat(old.bridge("a").path("local_connected").asBoolean())
+                                .isTrue());
+                publisher.publishEach(1, 1, "a/1");
+                early.awaitSize(1);
+                old.status().await("a", stats -> stats.publish() == 1);
+                site.remote.kill();
+                publisher.publishEach(20, 1, "a/1");
+                old.status().await("a", stats -> stats.enqueue() == 21);
+                old.terminate();
+            }
+            assertThat(shell.run(documented("sh", "migrate"))).contains("Copied 20 messages");
+
+            site.remote.start();
+            site.startAll();
+
+            eventually(() -> assertThat(site.any().bridge("a").toString()).contains("awaiting_subscriber"));
+            try (Subscriber late = Subscriber.to(site.remote, "a/#")) {
+                eventually(() -> assertThat(late.log().distinct()).isEqualTo(20));
+            }
+        }
+    }
+
     /** Its limit is unknown while it is an orphan, and Kafka counts the compressed backlog in full. */
     @Test
     void aCompressedOrphanIsRecoveredWholeUnderItsFormerLimit() throws Exception {

@@ -19,12 +19,16 @@ import org.slf4j.LoggerFactory;
  * only after a change: when the remote is disconnected, when the bridge stops, and otherwise rarely. Thread-safe.
  *
  * <pre>
- * bridge.subscribers/&lt;bridge&gt;.properties    server = the remote's address, topics = the hashes in Base64
+ * bridge.subscribers/&lt;bridge&gt;.properties    server = the remote's address, topics = the hashes in Base64:
+ *                                           the CRC32C of each topic's UTF-8, big-endian, sorted as signed numbers
  * </pre>
  */
 public final class StoredSubscribers {
 
     private static final Logger log = LoggerFactory.getLogger(StoredSubscribers.class);
+
+    /** The catalog group of the documents. */
+    public static final String GROUP = "bridge.subscribers";
 
     public static final Duration CHECK = Duration.ofSeconds(1);
 
@@ -163,6 +167,6 @@ public final class StoredSubscribers {
     }
 
     private static String key(String bridge) {
-        return "bridge.subscribers/" + bridge + ".properties";
+        return GROUP + "/" + bridge + ".properties";
     }
 }
