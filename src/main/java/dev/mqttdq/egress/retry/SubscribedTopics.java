@@ -1,41 +1,58 @@
 package dev.mqttdq.egress.retry;
 
-import java.util.BitSet;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
 
 /**
- * The topics for which a remote has reported a subscriber. It holds one bit for each hash, which bounds its size to
- * 8 KB. A collision lets a topic wait that never had a subscriber. Thread-safe.
+ * The topics for which a remote has reported a subscriber, as sorted 32-bit hashes of at most 256 KB. A shorter hash
+ * would let the removal of one topic remove others. A full table cannot tell which topics it has missed, so it contains
+ * every topic from then on. Thread-safe.
  */
 public final class SubscribedTopics {
 
-    private static final int HASH_BITS = 16;
+    private static final int MAX_TOPICS = 65_536;
 
-    private final BitSet hashes;
+    private int[] hashes;
+    private int size;
     private long changes;
 
     public SubscribedTopics() {
-        hashes = new BitSet();
+        hashes = new int[0];
     }
 
     /** Reverses {@link #toBytes}. */
     public SubscribedTopics(byte[] stored) {
-        hashes = BitSet.valueOf(stored);
+        size = Math.min(stored.length / Integer.BYTES, MAX_TOPICS);
+        hashes = new int[size];
+        ByteBuffer.wrap(stored).asIntBuffer().get(hashes);
     }
 
     public synchronized void add(String topic) {
-        set(topic, true);
+        int hash = hash(topic);
+        int found = search(hash);
+        if (found >= 0 || isFull()) {
+            return;
+        }
+        if (size == hashes.length) {
+            hashes = Arrays.copyOf(hashes, Math.min(2 * size + 16, MAX_TOPICS));
+        }
+        int index = -found - 1;
+        System.arraycopy(hashes, index, hashes, index + 1, size - index);
+        hashes[index] = hash;
+        size++;
+        changes++;
     }
 
     public synchronized void remove(String topic) {
-        set(topic, false);
-    }
-
-    private void set(String topic, boolean subscribed) {
-        int hash = hash(topic);
-        if (hashes.get(hash) != subscribed) {
-            hashes.set(hash, subscribed);
-            changes++;
+        int index = search(hash(topic));
+        if (index < 0 || isFull()) {
+            return;
         }
+        size--;
+        System.arraycopy(hashes, index + 1, hashes, index, size - index);
+        changes++;
     }
 
     /** The number of changes since it was created. */
@@ -44,15 +61,27 @@ public final class SubscribedTopics {
     }
 
     public synchronized boolean contains(String topic) {
-        return hashes.get(hash(topic));
+        return isFull() || search(hash(topic)) >= 0;
     }
 
     public synchronized byte[] toBytes() {
-        return hashes.toByteArray();
+        ByteBuffer stored = ByteBuffer.allocate(size * Integer.BYTES);
+        stored.asIntBuffer().put(hashes, 0, size);
+        return stored.array();
     }
 
-    /** Fibonacci hashing. The result is stored, so it must stay the same in every release. */
+    private boolean isFull() {
+        return size == MAX_TOPICS;
+    }
+
+    private int search(int hash) {
+        return Arrays.binarySearch(hashes, 0, size, hash);
+    }
+
+    /** The result is stored, so it must stay the same in every release. */
     private static int hash(String topic) {
-        return (topic.hashCode() * 0x9E3779B9) >>> (Integer.SIZE - HASH_BITS);
+        CRC32C checksum = new CRC32C();
+        checksum.update(topic.getBytes(StandardCharsets.UTF_8));
+        return (int) checksum.getValue();
     }
 }
