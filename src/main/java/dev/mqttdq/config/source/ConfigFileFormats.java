@@ -206,4 +206,9 @@ public final class ConfigFileFormats {
         }
         return count;
     }
+
+    /** Whether the value of this key, or of this path of keys, is a password. */
+    static boolean isPasswordKey(String key) {
+        return key.matches("(?i)(.*\\.)?(password|secret)");
+    }
 }

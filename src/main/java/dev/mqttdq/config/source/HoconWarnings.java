@@ -36,7 +36,7 @@ final class HoconWarnings {
 
     /** A password that is cut off fails at the broker, or is weaker than its author thinks. */
     private void report(String key, long line, String problem) {
-        if (key.matches("(?i)(.*\\.)?(password|secret)")) {
+        if (ConfigFileFormats.isPasswordKey(key)) {
             mistakes.add(new Problem(key + " on line " + line, null, problem));
         } else {
             warnings.add(key + " on line " + line + " " + problem);

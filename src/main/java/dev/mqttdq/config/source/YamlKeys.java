@@ -80,7 +80,7 @@ final class YamlKeys extends SafeConstructor {
                                 name instanceof ScalarNode && !name.getTag().equals(Tag.MERGE))
                         .forEach(name -> name.setTag(Tag.STR));
             }
-            if (key.getValue().matches("(?i)(.*\\.)?(password|secret)")) {
+            if (ConfigFileFormats.isPasswordKey(key.getValue())) {
                 checkPassword(node, index, key);
             }
             String read = String.valueOf(constructObject(key));
