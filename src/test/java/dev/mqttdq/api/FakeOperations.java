@@ -147,7 +147,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
             throw new StorageException(StorageException.Kind.CLOSED, "the bridge does not run: null");
         }
         MemoryQueue present = dead;
-        return new DeadLetters(true, 1, (settings, drops) -> CompletableFuture.completedFuture(present));
+        return new DeadLetters(true, 1, false, (settings, drops) -> CompletableFuture.completedFuture(present));
     }
 
     @Override

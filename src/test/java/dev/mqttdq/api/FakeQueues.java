@@ -124,7 +124,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     /** There are none. */
     @Override
     public DeadLetters deadLetters() {
-        return new DeadLetters(false, 0, (how, drops) -> {
+        return new DeadLetters(false, 0, false, (how, drops) -> {
             throw new UnsupportedOperationException("nothing is given up");
         });
     }

@@ -322,7 +322,7 @@ class ConnectorTest {
                 new SendingContext(
                         new ConcurrentHashMap<>(),
                         (message, latency) -> {},
-                        new DeadLetters(false, 0, (any, drops) -> new CompletableFuture<>()),
+                        new DeadLetters(false, 0, false, (any, drops) -> new CompletableFuture<>()),
                         null,
                         new RemoteLinks(),
                         new LongAdder(),

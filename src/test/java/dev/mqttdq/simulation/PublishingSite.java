@@ -129,7 +129,7 @@ final class PublishingSite implements AutoCloseable {
                 new SendingContext(
                         new ConcurrentHashMap<>(),
                         (message, latency) -> {},
-                        new DeadLetters(false, 0, (any, drops) -> new CompletableFuture<>()),
+                        new DeadLetters(false, 0, false, (any, drops) -> new CompletableFuture<>()),
                         null,
                         links,
                         new LongAdder(),

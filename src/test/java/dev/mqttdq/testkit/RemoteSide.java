@@ -75,6 +75,7 @@ public final class RemoteSide implements AutoCloseable {
                         new DeadLetters(
                                 false,
                                 settings.queue().deadLetterBytes(),
+                                false,
                                 (how, drops) -> CompletableFuture.completedFuture(deadLetters)),
                         null,
                         links,

@@ -125,11 +125,6 @@ public final class Trend {
         return bridge.with(new BacklogForecast(since, fullAt, fullCause, drainedAt, freeBytes, findingStarts));
     }
 
-    /** For a bridge with a written limit. */
-    public BridgeSnapshot sample(BridgeSnapshot bridge, long freeBytes, Instant now) {
-        return sample(bridge, freeBytes, false, now);
-    }
-
     /** A finding keeps its start while others come and go. */
     private void updateFindingStarts(BridgeSnapshot bridge, Instant now) {
         Map<String, Instant> current = new HashMap<>();

@@ -45,14 +45,6 @@ public final class DeadLetters {
     private @Nullable CompletableFuture<PartitionQueue> queue;
     private volatile @Nullable String last;
 
-    /** With a fixed limit. */
-    public DeadLetters(
-            boolean stored,
-            long maxBytes,
-            BiFunction<PartitionSettings, QueueCounters, CompletableFuture<PartitionQueue>> opener) {
-        this(stored, maxBytes, false, opener);
-    }
-
     /**
      * @param stored whether the partition exists already
      * @param maxBytes the size above which the oldest are dropped; 0 keeps none

@@ -53,10 +53,10 @@ class FindingListTest {
     @Test
     void aLossKeepsItsTimeWhenAnOutageBegins() {
         Trend trend = new Trend();
-        trend.sample(healthy("a").losing(DropReason.TOO_LARGE, 1).build(), 0, NOON);
+        trend.sample(healthy("a").losing(DropReason.TOO_LARGE, 1).build(), 0, false, NOON);
 
         BridgeSnapshot bridge =
-                trend.sample(down().losing(DropReason.TOO_LARGE, 1).build(), 0, LATER);
+                trend.sample(down().losing(DropReason.TOO_LARGE, 1).build(), 0, false, LATER);
 
         assertThat(bridge.findings())
                 .extracting(BridgeFinding::kind, BridgeFinding::since)
@@ -66,25 +66,25 @@ class FindingListTest {
     @Test
     void aProblemThatReturnsHasANewTime() {
         Trend trend = new Trend();
-        trend.sample(down().build(), 0, NOON);
-        trend.sample(healthy("a").build(), 0, NOON.plusSeconds(1));
+        trend.sample(down().build(), 0, false, NOON);
+        trend.sample(healthy("a").build(), 0, false, NOON.plusSeconds(1));
 
-        assertThat(trend.sample(down().build(), 0, LATER).findings())
+        assertThat(trend.sample(down().build(), 0, false, LATER).findings())
                 .extracting(BridgeFinding::since)
                 .containsExactly(LATER);
     }
 
     @Test
     void severalNodesReportTheEarliestTime() {
-        BridgeSnapshot late = new Trend().sample(down().build(), 0, LATER);
-        BridgeSnapshot early = new Trend().sample(down().build(), 0, NOON);
+        BridgeSnapshot late = new Trend().sample(down().build(), 0, false, LATER);
+        BridgeSnapshot early = new Trend().sample(down().build(), 0, false, NOON);
 
         assertThat(late.plus(early).findings()).extracting(BridgeFinding::since).containsExactly(NOON);
     }
 
     @Test
     void theApiShowsTimesOnlyInTheList() {
-        BridgeSnapshot bridge = new Trend().sample(down().build(), 0, NOON);
+        BridgeSnapshot bridge = new Trend().sample(down().build(), 0, false, NOON);
 
         assertThat(JsonMapper.shared().writeValueAsString(bridge))
                 .contains("\"findings\":[{\"kind\":\"none_connected\"")

@@ -54,7 +54,7 @@ class NodeCodecTest {
     @Test
     void peersLearnWhenEachFindingBegan() {
         Instant start = Instant.parse("2026-01-15T12:51:00Z");
-        BridgeSnapshot bridge = new Trend().sample(VIEW.bridges().get(0), 0, start);
+        BridgeSnapshot bridge = new Trend().sample(VIEW.bridges().get(0), 0, false, start);
 
         NodeView read = NodeCodec.read(NodeCodec.write(new NodeView("node-a", "i", 17, List.of(bridge))));
 

@@ -17,7 +17,7 @@ class DeadLetterShutdownTest {
         DeadLetters letters;
         try (QueueFixture partition = QueueFixture.open(directory)) {
             letters = new DeadLetters(
-                    false, 1_000, (settings, drops) -> CompletableFuture.completedFuture(partition.queue));
+                    false, 1_000, false, (settings, drops) -> CompletableFuture.completedFuture(partition.queue));
             CompletableFuture<Void> stored = new CompletableFuture<>();
             letters.keep(letter, () -> stored.complete(null));
             QueueFixture.await(stored);

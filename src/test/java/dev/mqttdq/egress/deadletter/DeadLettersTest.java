@@ -17,7 +17,7 @@ class DeadLettersTest {
     void keepsTheOrderOfDeadLettersWhileThePartitionOpens() {
         MemoryQueue queue = new MemoryQueue();
         CompletableFuture<PartitionQueue> opening = new CompletableFuture<>();
-        DeadLetters letters = new DeadLetters(false, 1_000, (settings, drops) -> opening);
+        DeadLetters letters = new DeadLetters(false, 1_000, false, (settings, drops) -> opening);
 
         for (String topic : new String[] {"a", "b", "c"}) {
             ApplicationMessage message =

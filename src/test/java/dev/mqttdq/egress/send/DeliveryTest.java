@@ -77,7 +77,8 @@ class DeliveryTest {
             new SendingContext(
                     new ConcurrentHashMap<>(),
                     (message, latency) -> {},
-                    new DeadLetters(false, 1 << 20, (any, drops) -> CompletableFuture.completedFuture(deadLetters)),
+                    new DeadLetters(
+                            false, 1 << 20, false, (any, drops) -> CompletableFuture.completedFuture(deadLetters)),
                     null,
                     new RemoteLinks(),
                     new LongAdder(),
