@@ -35,6 +35,7 @@ final class LinkBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int PHASE_SECONDS = Scale.of(10, 1);
     private static final String CONFIG = """
+            defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
             bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }
