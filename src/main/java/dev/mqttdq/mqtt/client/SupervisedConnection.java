@@ -467,6 +467,10 @@ public final class SupervisedConnection {
         }
         state = State.CONNECTED;
         outageReported = false;
+        if (throttle != null) {
+            // A shared connection may be open at another server than the permit's, whose other users would keep waiting.
+            throttle.leave(this);
+        }
         log.debug("{}: connected", which.settings.clientId());
         ServerAddress server = which.connection.server();
         connectionLog.connected(this, server);
