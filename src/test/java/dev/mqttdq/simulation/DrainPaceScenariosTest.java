@@ -42,6 +42,7 @@ class DrainPaceScenariosTest {
     private final List<Long> arrivals = new ArrayList<>();
 
     private int published;
+    private String padding = "";
     private IntFunction<String> topics = index -> "a/" + index % 20;
 
     @BeforeEach
@@ -102,14 +103,14 @@ class DrainPaceScenariosTest {
     void aFullQueueDropsNothingMoreOnceItDrains() {
         // Three quarters of the input go to one partition.
         topics = index -> "a/" + (index % 4 == 0 ? index / 4 % 20 : 0);
-        startAndLoseTheRemote(
-                PLAIN + "bridges.up.queue { max_total_bytes = 256KB, seg_bytes = 64KB, compress = false }");
+        // With a tiny limit, the files' overhead would outweigh the messages.
+        padding = " ".repeat(500);
+        startAndLoseTheRemote(PLAIN + "bridges.up.queue { max_total_bytes = 8MB, compress = false }");
         publishSteadily(500, 60);
         site.uplink.setState(Link.State.UP);
         site.runUntil(() -> !arrivals.isEmpty());
-        // Until the first segment of 64 KB is deleted, the partition's size is an estimate.
-        publishSteadily(500, 5);
-        assertThat(site.cloud.values("a/0")).hasSizeGreaterThan(5 * 375);
+        publishSteadily(500, 1);
+        assertThat(site.cloud.values("a/0")).hasSizeGreaterThan(375);
         long dropped = site.bridge("up").counts().drop();
 
         drain(500);
@@ -226,7 +227,7 @@ class DrainPaceScenariosTest {
 
     private void publish(int count) {
         for (int i = 0; i < count; i++) {
-            site.local.publish(topics.apply(published), Integer.toString(published++));
+            site.local.publish(topics.apply(published), published++ + padding);
         }
     }
 
