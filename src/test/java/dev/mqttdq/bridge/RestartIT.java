@@ -57,7 +57,7 @@ class RestartIT {
                                 "restart-config/bridges.conf",
                                 directory.resolve("data").toString())
                         .contains(
-                                "http://localhost:" + service.port(), "port " + service.managementPort(), "bridges: 1")
+                                "http://127.0.0.1:" + service.port(), "port " + service.managementPort(), "bridges: 1")
                         .containsOnlyOnce("cannot connect to");
             }
 
