@@ -95,9 +95,11 @@ class ManyQueuesIT {
                     WireClient device = WireClient.mqtt5(node.awaitListener(), "d104")) {
                 device.subscribe("$queue/d104");
                 assertThat(device.nextPublish().variableHeader().topicName()).isEqualTo("cmd/104");
-                node.terminate();
+
+                node.process().queues().send("DELETE", "/queue/d0", "");
+                assertThat(additions).doesNotExist();
+                assertThat(additions.resolveSibling("registry.json")).content().contains("cmd/104");
             }
-            assertThat(additions).doesNotExist();
         }
     }
 

@@ -271,7 +271,7 @@ final class RegistryFile {
         stored = next;
     }
 
-    /** Leaves everything in the main file, which is all that earlier releases read. */
+    /** Leaves everything in the main file. */
     void mergeAdditions() {
         if (!additions.isEmpty()) {
             write(stored);
