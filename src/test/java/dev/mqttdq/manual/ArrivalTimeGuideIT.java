@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.Tag;
@@ -134,6 +135,8 @@ class ArrivalTimeGuideIT {
                 await().during(Duration.ofSeconds(15))
                         .atMost(Duration.ofMinutes(1))
                         .until(() -> service.bridge("up").toString().contains("awaiting_subscriber"));
+                assertThat(service.bridge("up").path("oldest_age_ms").asLong())
+                        .isGreaterThan(Duration.ofHours(32).toMillis());
                 toCloud.accept();
 
                 await().atMost(Duration.ofMinutes(5))
@@ -172,7 +175,11 @@ class ArrivalTimeGuideIT {
         Path clock = data.resolve("clock.properties");
         String state = Files.readString(clock);
         assertThat(state).contains("offset=0");
-        Files.writeString(clock, state.replace("offset=0", "offset=" + downtime.toMillis()));
+        // With the offset alone, the last run would seem to predate the build, and its clock would count as wrong.
+        String later = Pattern.compile("(?m)^(offset|reached)=(\\d+)")
+                .matcher(state)
+                .replaceAll(time -> time.group(1) + "=" + (Long.parseLong(time.group(2)) + downtime.toMillis()));
+        Files.writeString(clock, later);
     }
 
     private void publishUpTo(int total, Publisher sensors, ServiceProcess service) {
