@@ -361,7 +361,6 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         ifConnected(client -> {
             context.reports().resendRequested(name, cause);
             client.publishes().acknowledge();
-            // Nothing that waits may overtake the messages that are sent again.
             publishes.connectionClosed();
             client.disconnect(Disconnect.SERVER_BUSY);
         });

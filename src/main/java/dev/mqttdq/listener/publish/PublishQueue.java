@@ -379,6 +379,8 @@ public final class PublishQueue {
 
     private void stored(
             Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
+        // If another destination has failed them all, the client was already asked to send them again.
+        boolean needsResend = failure != null && batch.stream().anyMatch(entry -> !entry.failed);
         for (int i = 0; i < batch.size(); i++) {
             QueuedPublish entry = batch.get(i);
             if (failure != null) {
@@ -395,7 +397,9 @@ public final class PublishQueue {
                 completeStored(entry, destination);
             }
         }
-        if (failure != null) {
+        if (failure != null && needsResend) {
+            // They must not overtake the failed messages, which the client sends again.
+            failWaiting(QueuedPublish::willBeResent);
             owner.requestResend(destination + " did not store its messages: " + failure.getMessage());
         }
         batchesInFlight--;
@@ -455,9 +459,17 @@ public final class PublishQueue {
         }
     }
 
-    /** Drops the waiting messages that the client sends again. */
+    /**
+     * Drops the waiting messages that the client sends again. Those ahead of a QoS 0 message stay, or it would overtake
+     * them; {@link RepeatedPublishes} recognizes their repeats while they wait.
+     */
     public void connectionClosed() {
-        failWaiting(QueuedPublish::willBeResent);
+        long lastKept = waiting.stream()
+                .filter(entry -> !entry.willBeResent())
+                .mapToLong(entry -> entry.sequence)
+                .max()
+                .orElse(-1);
+        failWaiting(entry -> entry.sequence > lastKept || isBehindRefusal(entry));
         firstOfConnection = nextSequence;
         refusedSequence = Long.MAX_VALUE;
         barrier = null;

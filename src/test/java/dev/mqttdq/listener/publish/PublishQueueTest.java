@@ -102,6 +102,60 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         assertThat(publish("a/1").outcome()).isEqualTo(Outcome.ACCEPTED);
     }
 
+    @Test
+    void aQos0MessageOfAClosedConnectionOvertakesNoEarlierOne() {
+        routing.a = null;
+        Publication earlier = publish("a/1", 1, false);
+        publish("a/2", 0, false);
+        Publication later = publish("a/3", 2, false);
+
+        queue.connectionClosed();
+        routing.a = new FakeRouting.Store();
+        runTimers();
+
+        assertThat(routing.a.texts()).containsExactly("a/1", "a/2");
+        assertThat(earlier.outcome()).isEqualTo(Outcome.ACCEPTED);
+        assertThat(later.outcome()).isEqualTo(Outcome.FAILED);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void aSecondFailureOfAMessageDropsNoneOfItsResends() {
+        CompletableFuture<BitSet> firstWrite = routing.a.stall();
+        CompletableFuture<BitSet> secondWrite = routing.b.stall();
+        publish("ab/1", 1, false);
+        routing.a = new FakeRouting.Store();
+        routing.b = new FakeRouting.Store();
+        firstWrite.completeExceptionally(new IllegalStateException("stopped"));
+        runTasks();
+        publish("ab/1", 1, false);
+        publish("a/2", 0, false);
+
+        secondWrite.completeExceptionally(new IllegalStateException("stopped"));
+        runTasks();
+
+        assertThat(routing.a.texts()).containsExactly("ab/1", "a/2");
+    }
+
+    @Test
+    void aResentMessageIsNotOvertakenByALaterFailureOfItsOldConnection() {
+        CompletableFuture<BitSet> firstWrite = routing.a.stall();
+        publish("a/1", 1, false);
+        CompletableFuture<BitSet> secondWrite = routing.a.stall();
+        Publication second = publish("a/2", 2, false);
+        routing.a = new FakeRouting.Store();
+        firstWrite.completeExceptionally(new IllegalStateException("stopped"));
+        runTasks();
+        Publication resent = publish("a/1", 1, false);
+        publish("a/3", 0, false);
+
+        secondWrite.completeExceptionally(new IllegalStateException("stopped"));
+        runTasks();
+
+        assertThat(List.of(resent.outcome(), second.outcome())).containsOnly(Outcome.FAILED);
+        assertThat(routing.a.texts()).containsExactly("a/3");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void forwardedMessagesWaitForTheBrokerAndKeepTheirOrder(boolean mqtt3) {
