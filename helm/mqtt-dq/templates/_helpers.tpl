@@ -113,8 +113,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- define "mqtt-dq.configData" -}}
 bridges.conf: |
   {{- .Values.config | nindent 2 }}
+{{- /* An upgrade would not remove an omitted key that was edited by hand, so it is written even if it is empty. */}}
 {{- with include "mqtt-dq.application" . }}
 application.yaml: |
   {{- . | nindent 2 }}
+{{- else }}
+application.yaml: ""
 {{- end }}
 {{- end }}
