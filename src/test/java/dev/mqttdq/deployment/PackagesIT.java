@@ -366,7 +366,7 @@ class PackagesIT {
         assertThat(run(0, "mqtt-dq verify to-cloud-out devices/verify"))
                 .contains("Verified: devices/verify -> site/devices/verify");
         assertThat(run(1, "mqtt-dq verify to-cloud-out devices/secret --timeout 45"))
-                .contains("Failed", "denies publishing to 'site/devices/secret'");
+                .contains("Failed", "site/devices/secret was refused with 135");
         assertThat(run(3, "mqtt-dq verify to-cloud-out devices/verify --no-observe --json"))
                 .contains("acknowledged_not_verified");
         assertServiceCommandsRunFromTheSmallClassPath();

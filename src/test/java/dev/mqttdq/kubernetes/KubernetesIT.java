@@ -292,8 +292,10 @@ class KubernetesIT {
             guide.site.awaitSetting("/remotes/cloud/ssl/cacertfile", "/etc/mqtt-dq/ca.crt");
             guide.site.awaitHealthy(1);
             guide.traffic.assertNothingLost();
-            assertThat(Shell.run(guide.traffic.subscribeCommand() + "-t mqtt-dq/site-1 -C 1"))
-                    .contains("\"state\":\"online\"");
+            assertThat(guide.site.get(0, "/bridges").path("bridges"))
+                    .extracting(bridge -> bridge.path("name").asString() + " "
+                            + bridge.path("status").asString())
+                    .containsExactlyInAnyOrder("commands ok", "to-cloud ok");
             Shell.run(guide.site.helmTest());
             guide.assertSucceedsInThePod("mqtt-dq status");
             String volume = guide.site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}");
