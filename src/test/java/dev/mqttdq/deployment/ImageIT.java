@@ -122,9 +122,11 @@ class ImageIT {
     @CsvSource({"exec, AmazonCorrettoCryptoProvider, 0", "noexec, JDK, 1"})
     void forwardsOverTlsOnAReadOnlyRoot(String mountOption, String provider, long warnings, @TempDir Path directory)
             throws IOException {
-        KeyPairFiles identity = CertificateAuthority.create(directory, "ca").issue("127.0.0.1");
+        CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
+        KeyPairFiles identity = authority.issue("127.0.0.1");
         try (Mosquitto secure = Mosquitto.builder().tls(identity).build();
-                GenericContainer<?> service = service()
+                GenericContainer<?> service = service(authority.certificate() + ":/config/ca.crt:ro")
+                        .withEnv("MQTT_DQ_REMOTES_CLOUD_SSL_CACERTFILE", "/config/ca.crt")
                         .withTmpFs(Map.of("/tmp", "rw,mode=1777," + mountOption))
                         .withCreateContainerCmdModifier(
                                 command -> command.getHostConfig().withReadonlyRootfs(true))
