@@ -172,8 +172,8 @@ class KafkaFeaturesIT {
         try (Subscriber subscriber = Subscriber.to(site.remote, "r/#")) {
             configure(Site.bridge("new", "r/#", "renamed_from = old"));
             // The pause of fill() moves with the backlog.
-            eventually(() -> assertThat(site.any().bridge("new").path("status").asString())
-                    .isEqualTo("paused"));
+            eventually(() -> assertThat(site.any().bridge("new").path("paused").asBoolean())
+                    .isTrue());
             expect(204, "POST", "/bridges/new/resume");
             assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
         }
