@@ -33,3 +33,4 @@ data:
     #     rules = [{ allow = true, username = worker, topics = ["$queue/orders"] }]
     #   }
     # }
+  application.yaml: ""
