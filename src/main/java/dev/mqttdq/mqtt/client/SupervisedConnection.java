@@ -468,7 +468,7 @@ public final class SupervisedConnection {
         state = State.CONNECTED;
         outageReported = false;
         if (throttle != null) {
-            // A shared connection may be open at another server than the permit's, whose other users would keep waiting.
+            // A shared connection may be open at another server. The users of the permit's server must not wait.
             throttle.leave(this);
         }
         log.debug("{}: connected", which.settings.clientId());
