@@ -59,10 +59,9 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
  *     or why it was dropped.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.
- * @param source Where messages come from: {@code local}, {@code listener}, a name in <code>remotes</code>, or
- *     {@code (none)} for a queue that only receives outcomes or dead letters. Unset:
- *     {@code local}, by default {@code localhost:1883}. A queue that is created at runtime gets {@code listener} if
- *     another bridge or queue has that source, and nothing sets or uses {@code local}.
+ * @param source Where messages come from: {@code local}, {@code listener}, or a name in <code>remotes</code>. A queue
+ *     with {@code (none)} only receives outcomes or dead letters. The default is {@code local}. If nothing sets or
+ *     uses {@code local}, and a bridge or queue uses the listener, queues created at runtime get {@code listener}.
  */
 public record MessageQueueSettings(
         String name,
