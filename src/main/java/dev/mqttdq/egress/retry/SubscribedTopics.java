@@ -29,8 +29,12 @@ public final class SubscribedTopics {
         ByteBuffer.wrap(stored).asIntBuffer().get(hashes);
     }
 
-    public synchronized void add(String topic) {
-        int hash = hash(topic);
+    /** Every PUBACK of every connector calls it, so it hashes outside the lock. */
+    public void add(String topic) {
+        add(hash(topic));
+    }
+
+    private synchronized void add(int hash) {
         int found = search(hash);
         if (found >= 0 || isFull()) {
             return;
