@@ -137,8 +137,9 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         assertThat(routing.a.texts()).containsExactly("ab/1", "a/2");
     }
 
+    /** The QoS 0 message cannot be sent again, so it is stored ahead of them. The manual lists that limit. */
     @Test
-    void aResentMessageIsNotOvertakenByALaterFailureOfItsOldConnection() {
+    void aLateFailureOfAnOldConnectionAlsoFailsTheWaitingResends() {
         CompletableFuture<BitSet> firstWrite = routing.a.stall();
         publish("a/1", 1, false);
         CompletableFuture<BitSet> secondWrite = routing.a.stall();
