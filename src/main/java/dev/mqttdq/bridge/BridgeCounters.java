@@ -25,6 +25,7 @@ import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;

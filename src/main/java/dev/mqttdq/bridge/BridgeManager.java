@@ -13,6 +13,7 @@ import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.lifecycle.ClosedQueue;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.replay.Replays;

@@ -5,6 +5,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;

@@ -14,6 +14,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.ManagedUnit;
 import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;

@@ -1,13 +1,13 @@
 package dev.mqttdq.verify;
 
 import dev.mqttdq.bridge.BridgeOperations;
-import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.message.TestMessage;
 import java.nio.charset.StandardCharsets;
 
 /**

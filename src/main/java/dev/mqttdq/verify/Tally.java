@@ -1,7 +1,7 @@
 package dev.mqttdq.verify;
 
-import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.config.Route;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.response.Verification;
 import java.util.HashMap;
 import java.util.List;

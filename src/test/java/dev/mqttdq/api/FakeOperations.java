@@ -2,13 +2,13 @@ package dev.mqttdq.api;
 
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.DeliveryTap;
-import dev.mqttdq.bridge.TestMessage;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;

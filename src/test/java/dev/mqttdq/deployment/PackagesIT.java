@@ -363,15 +363,13 @@ class PackagesIT {
         Process service = startService(startCommand);
         await().untilAsserted(() -> run(0, "mqtt-dq status"));
 
-        // This comes first: once the topic has had a subscriber, its messages wait for one.
-        assertThat(run(3, "mqtt-dq verify to-cloud-out devices/verify --no-observe --json"))
-                .contains("acknowledged_not_verified");
         assertThat(run(0, "mqtt-dq verify to-cloud-out devices/verify"))
                 .contains("Verified: devices/verify -> site/devices/verify");
-        assertServiceCommandsRunFromTheSmallClassPath();
-        assertThat(run(1, "mqtt-dq verify to-cloud-out devices/secret --timeout 15"))
+        assertThat(run(1, "mqtt-dq verify to-cloud-out devices/secret --timeout 45"))
                 .contains("Failed", "site/devices/secret was refused with 135");
-        run(0, "mqtt-dq pause to-cloud-out; mqtt-dq messages delete to-cloud-out --topic=devices/secret --yes");
+        assertThat(run(3, "mqtt-dq verify to-cloud-out devices/verify --no-observe --json"))
+                .contains("acknowledged_not_verified");
+        assertServiceCommandsRunFromTheSmallClassPath();
 
         service.destroy();
         assertThat(service.onExit().join().exitValue()).isEqualTo(143);

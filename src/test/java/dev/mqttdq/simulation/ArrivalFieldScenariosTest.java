@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.status.Warning;
 import io.netty.handler.codec.mqtt.MqttProperties;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,7 +137,7 @@ class ArrivalFieldScenariosTest {
     void plainValuesAreCountedOnceAndGetAWarningUntilTheyAreWrapped() {
         site.start(STAMPED);
         site.local.publish("a/1", "");
-        site.local.publish("a/1", "test of mqtt-dq 1");
+        site.local.publish("a/1", TestMessage.PREFIX + new UUID(1, 1));
 
         publishValues(20);
         site.run(ofMillis(15));

@@ -3,6 +3,7 @@ package dev.mqttdq.egress.send;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.PublishFailure;
+import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.store.DropReason;
@@ -28,7 +29,7 @@ public final class Delivery extends Transmission {
 
     @Override
     public void accept(@Nullable RemoteException rejection) {
-        boolean waits = rejection == null && hadNoSubscribers() && sender.waitsForSubscriber(this);
+        boolean waits = rejection == null && hadNoSubscribers() && !isTest() && sender.waitsForSubscriber(this);
         super.accept(waits ? RemoteException.noSubscribers() : rejection);
     }
 
@@ -38,13 +39,21 @@ public final class Delivery extends Transmission {
         if (hadNoSubscribers()) {
             sender.outcomes().countNoSubscribers(1);
         }
-        sender.recordSubscriber(this);
+        // The subscriber of a test message is the probe, which does not return.
+        if (!isTest()) {
+            sender.recordSubscriber(this);
+        }
         sender.outcomes().published(feed, message, sentAtNanos());
     }
 
     @Override
     public void retryAfter(Duration delay, RemoteException cause) {
         resolve();
+        if (isTest() && sender.context.ageMillis(message) > TestMessage.LIFETIME.toMillis()) {
+            String detail = "the test has ended, and the remote refuses its message: " + cause.getMessage();
+            sender.outcomes().drop(feed, message, DropReason.EXPIRED, number(), detail);
+            return;
+        }
         DeliveryProblem problem = sender.outcomes().rejected(publish().topic(), number(), cause);
         feed.reportRejection(message, sentAtNanos(), problem);
         feed.retryLater(message, delay);
@@ -62,5 +71,9 @@ public final class Delivery extends Transmission {
         String detail = cause.getMessage() + (reason == DropReason.HUNG_UP ? PublishFailure.poisonHint(publish()) : "");
         sender.outcomes().countIfExhaustedByCloses(reason, cause);
         sender.outcomes().drop(feed, message, reason, number(), detail);
+    }
+
+    private boolean isTest() {
+        return TestMessage.isAny(message.message().payload());
     }
 }
