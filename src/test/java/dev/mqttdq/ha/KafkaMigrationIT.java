@@ -48,11 +48,7 @@ class KafkaMigrationIT {
             Instance instance = site.instances.get(0);
             instance.builder.property(
                     "mqtt-dq.data-dir", directory.resolve("data").toString());
-            ServiceProcess.Builder disk = ServiceProcess.builder("migrated-disk", directory.resolve("data"))
-                    .release("a2d9aea")
-                    .property(
-                            "mqtt-dq.config-file",
-                            directory.resolve("bridges.conf").toString());
+            ServiceProcess.Builder disk = diskService("migrated-disk").release("a2d9aea");
             configureDisk(site, 1);
             site.remote.stop();
             try (ServiceProcess old = disk.start().awaitReady()) {
@@ -125,13 +121,8 @@ class KafkaMigrationIT {
                 Publisher publisher = Publisher.to(site.local)) {
             configureDisk(site, 1);
             site.remote.stop();
-            try (ServiceProcess old = ServiceProcess.builder("first-disk", directory.resolve("data"))
-                    .release("9966f4f")
-                    .property(
-                            "mqtt-dq.config-file",
-                            directory.resolve("bridges.conf").toString())
-                    .start()
-                    .awaitReady()) {
+            try (ServiceProcess old =
+                    diskService("first-disk").release("9966f4f").start().awaitReady()) {
                 old.queues().createRegular("jobs", "jobs", "");
                 publisher.publishEach(20, 1, "a/1", "jobs");
                 old.status().await("a", stats -> stats.enqueue() == 20);
@@ -159,12 +150,7 @@ class KafkaMigrationIT {
                 UserShell shell = new UserShell(directory, Map.of());
                 Publisher publisher = Publisher.to(site.local)) {
             configureDisk(site, 1);
-            try (ServiceProcess old = ServiceProcess.builder("awaited-disk", directory.resolve("data"))
-                            .property(
-                                    "mqtt-dq.config-file",
-                                    directory.resolve("bridges.conf").toString())
-                            .start()
-                            .awaitReady();
+            try (ServiceProcess old = diskService("awaited-disk").start().awaitReady();
                     Subscriber early = Subscriber.to(site.remote, "a/#")) {
                 eventually(
                         () -> assertThat(old.bridge("a").path("local_connected").asBoolean())
@@ -201,10 +187,7 @@ class KafkaMigrationIT {
             Path file = directory.resolve("bridges.conf");
             configureDisk(site, 1);
             site.remote.stop();
-            try (ServiceProcess old = ServiceProcess.builder("orphan-disk", directory.resolve("data"))
-                    .property("mqtt-dq.config-file", file.toString())
-                    .start()
-                    .awaitReady()) {
+            try (ServiceProcess old = diskService("orphan-disk").start().awaitReady()) {
                 eventually(
                         () -> assertThat(old.bridge("a").path("local_connected").asBoolean())
                                 .isTrue());
@@ -241,6 +224,12 @@ class KafkaMigrationIT {
                 .isNotEmpty()
                 .filteredOn(line -> line.contains("org.apache.kafka") || line.contains("store.kafka"))
                 .isEmpty();
+    }
+
+    private ServiceProcess.Builder diskService(String name) {
+        return ServiceProcess.builder(name, directory.resolve("data"))
+                .property(
+                        "mqtt-dq.config-file", directory.resolve("bridges.conf").toString());
     }
 
     private void configureDisk(Site site, int partitions) {
