@@ -369,6 +369,10 @@ class PackagesIT {
                 .contains("Failed", "site/devices/secret was refused with 135");
         assertThat(run(3, "mqtt-dq verify to-cloud-out devices/verify --no-observe --json"))
                 .contains("acknowledged_not_verified");
+        // The bridge is partial until the denied test messages have expired.
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofSeconds(5))
+                .untilAsserted(() -> run(0, "mqtt-dq status"));
         assertServiceCommandsRunFromTheSmallClassPath();
 
         service.destroy();
