@@ -286,6 +286,25 @@ class HangUpScenariosTest {
         site.runUntil(ofSeconds(65 + 10 - poisonAfterSeconds), this::hasParkedTopic);
     }
 
+    /** With MQTT 3.1.1, each persistent session costs two tokens. */
+    @ParameterizedTest
+    @CsvSource({"clean, 10", "persistent, 20"})
+    void aHealthyTopicWaitsForOneReconnectAfterTheMinuteOfARecovery(String session, int reconnectSeconds)
+            throws IOException {
+        String settings = "bridges.up { pool_size = 1, buffer_pool_size = 1, proto_ver = v4, remote_session = %s }";
+        start(1, 30, settings.formatted(session));
+        publish("healthy");
+        awaitAllPublished();
+        hangUpFor(ofSeconds(10), "data/");
+        publish("recovers");
+        awaitAllPublished();
+        hangUpFor(ofMinutes(10), "data/poison");
+        publish("poison");
+        publish("healthy");
+
+        site.runUntil(ofSeconds(62 + reconnectSeconds), () -> counts().publish() == 3);
+    }
+
     /** Each connection may fill its window from another partition. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})

@@ -23,6 +23,7 @@ class ReconnectSeedsTest {
         "135000000611, a rate-limited drain after a ban",
         "136000000583, a persistent session at AWS on a flapping link",
         "137000000820, a lost CONNACK just before a ban",
+        "155000001180, poison in the minute after a recovery with two connects for each session",
         "155000001513, users with a retry permit that join a shared connection at a fallback server"
     })
     void theGuaranteesHold(long seed, String sequence) throws Exception {

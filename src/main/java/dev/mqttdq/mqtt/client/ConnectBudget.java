@@ -41,6 +41,9 @@ final class ConnectBudget {
     /** A link is making progress if one of this many connections had an acknowledgement. */
     private static final int PROGRESS_WINDOW = 8;
 
+    /** The free reconnects that outlast a suspended search, so that other topics do not wait for its tokens too. */
+    private static final int KEPT_FOR_SEARCH = 4;
+
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final long UNUSED_NANOS = Duration.ofHours(1).toNanos();
 
@@ -137,7 +140,11 @@ final class ConnectBudget {
     }
 
     synchronized void report(State judgement) {
-        lastClose.add(judgement);
+        boolean first = lastClose.add(judgement);
+        if (first && judgement == State.SUSPECTING && closesSinceProgress > PROGRESS_WINDOW - KEPT_FOR_SEARCH) {
+            // This reconnect costs a token, so it need not also use up a free one.
+            closesSinceProgress--;
+        }
     }
 
     private boolean isFree() {

@@ -80,6 +80,26 @@ class ConnectBudgetTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, 4", "4, 4", "6, 2", "8, 0", "9, 0"})
+    void aSuspendedSearchKeepsUpToFourFreeReconnectsAndEarnsNone(int earlierCloses, int kept) {
+        connect(true, State.INTERRUPTED);
+        for (int i = 1; i < earlierCloses; i++) {
+            connect(false, State.INTERRUPTED);
+        }
+        for (int i = 0; i < 10; i++) {
+            connect(false, State.SUSPECTING, State.SUSPECTING);
+        }
+        assertThat(connect(false, State.SEARCHING)).hasSeconds(10);
+
+        for (int i = 0; i < kept; i++) {
+            assertThat(connect(false, State.SEARCHING)).isZero();
+        }
+        assertThat(connect(false, State.SUSPECTING, State.SUSPECTING)).hasSeconds(10);
+        assertThat(connect(false, State.SEARCHING)).hasSeconds(10);
+        assertThat(connect(false, State.SEARCHING)).hasSeconds(10);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, 2, 5, 14})
     void theHardLimitHoldsForEveryPeriodOfAMinute(int limit) {
         broker = remote("max_connects_per_minute = " + limit);
