@@ -29,6 +29,9 @@ final class AlertStory {
     private static final Pattern SCRAPED =
             Pattern.compile("(?m)^((?:emqx_bridge_mqtt_dq|mqtt_dq)_[a-z_]+)(?:\\{(.*)})? (\\S+)$");
 
+    /** It measures the machine that runs the test, so {@code grafana/alerts.test.yaml} supplies its own values. */
+    private static final String WRITE_LATENCY = "mqtt_dq_enqueue_latency_seconds_bucket";
+
     private static final String STORY = """
             rule_files: [%s]
             evaluation_interval: 1m
@@ -125,6 +128,7 @@ final class AlertStory {
     private Look scrape() throws IOException, InterruptedException {
         return new Look(SCRAPED.matcher(management.get("/actuator/prometheus").body())
                 .results()
+                .filter(line -> !line.group(1).equals(WRITE_LATENCY))
                 .collect(Collectors.toMap(
                         line -> line.group(1) + "{job=\"dq\""
                                 + (line.group(2) == null
