@@ -31,6 +31,8 @@ jobs:
           sudo systemctl stop mosquitto
       - name: Test
         run: ./mvnw -B --no-transfer-progress verify
+      - name: Run the slow unit tests and the simulation's scenarios
+        run: ./mvnw -B --no-transfer-progress surefire:test -DexcludedGroups=system -Dgroups=ci
   lint:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -117,6 +118,8 @@ class LoginTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void authenticatesAKnownUserDuringBruteForceAttempts() throws Exception {
         Http user = new Http(port);
         assertThat(user.get(PluginApi.BASE + "/status").statusCode()).isEqualTo(200);

@@ -44,6 +44,8 @@ class QueuesApiIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void showsQueuesInMetricsAndHealth(@TempDir Path data) throws Exception {
         try (RunningService service = new RunningService(data)) {
             await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -305,6 +306,8 @@ class QueuesApiTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void listsAHundredQueuesByDefault() throws Exception {
         put("/queues/config", "{\"max_queue_count\": 200}");
         IntStream.range(0, 101).forEach(i -> queues.create(FakeQueues.queue("q" + i, "t")));

@@ -46,6 +46,8 @@ import tools.jackson.databind.JsonNode;
 /** One service with both ends of batched links, which meet at a second broker. */
 @RequiresPrograms("mosquitto")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
+@Tag("ci")
 class BatchedLinkIT {
 
     private Mosquitto local;
@@ -186,8 +188,6 @@ class BatchedLinkIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void shrinksTheBatchesThatMosquittoAcknowledgesAndDropsWithMqtt311() {
         Random random = new Random(2);
         service.status().operate("legacy", "pause");

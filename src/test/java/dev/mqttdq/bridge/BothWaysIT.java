@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One service forwards from the site to the cloud, and commands from the cloud to the site. */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class BothWaysIT {
 
     @TempDir
@@ -55,8 +57,6 @@ class BothWaysIT {
             """;
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aCommandSurvivesAKilledServiceAndARestartedBroker() {
         ServiceProcess.Builder builder = ServiceProcess.builder("both-ways", directory.resolve("data"))
                 .config(config(UP, DOWN))

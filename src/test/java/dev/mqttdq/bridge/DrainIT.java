@@ -32,6 +32,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** An instance that is taken out of service: nothing is lost, and what remains is said. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
+@Tag("ci")
 class DrainIT {
 
     private static final Duration AMPLE = Duration.ofMinutes(5);
@@ -79,8 +81,6 @@ class DrainIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void storesTheMessagesQueuedAtTheBrokerFirst() throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();
@@ -105,8 +105,6 @@ class DrainIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void reportsAndKeepsTheRemainingBacklog(CapturedOutput output) throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();

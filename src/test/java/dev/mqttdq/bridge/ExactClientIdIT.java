@@ -77,6 +77,8 @@ class ExactClientIdIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void severalBridgesSubscribeAndEachGetsItsOwnMessagesAcrossARestart() {
         String bridges = UP + down("a", "x") + down("b", "y");
         try (Subscriber received = Subscriber.to(local, "#");

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What was imported from a mosquitto.conf does what mosquitto's own bridge does, message by message. */
+@Tag("slow")
+@Tag("ci")
 class MosquittoImportIT {
 
     private static final String[] TOPICS = {
@@ -90,8 +92,6 @@ class MosquittoImportIT {
 
     /** The manual's procedure for bidirectional topics: mosquitto's bridge is gone before the service starts. */
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void switchingOverCausesNoLoop() throws Exception {
         try (Mosquitto cloud = Mosquitto.started()) {
             try (Mosquitto before = Mosquitto.builder()

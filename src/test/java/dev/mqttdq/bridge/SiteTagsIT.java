@@ -13,11 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sites that bridge the same topics in both directions. */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class SiteTagsIT {
 
     private static final String CONFIG = """

@@ -80,6 +80,8 @@ class DrainCommandIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void reportsTheBacklogOfMessageQueues() {
         try (TestBroker local = TestBroker.started();
                 Publisher publisher = Publisher.to(local);
@@ -108,6 +110,8 @@ class DrainCommandIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void reportsAnUnreachableService() {
         assertThat(run("drain", "--port=" + Ports.free())).isEqualTo(ExitCode.UNREACHABLE);
 

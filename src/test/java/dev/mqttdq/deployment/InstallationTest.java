@@ -16,11 +16,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** What installing the chart does that rendering it does not show. */
+@Tag("slow")
+@Tag("ci")
 class InstallationTest {
 
     private static final String SECRETS = "/api/v1/namespaces/mqtt-dq/secrets";

@@ -22,10 +22,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A token that is renewed in its file while messages flow. */
+@Tag("slow")
+@Tag("ci")
 class RenewedLoginIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -50,6 +50,8 @@ class FleetIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void anOfflineSiteKeepsItsBacklog() throws Exception {
         ServiceProcess.Builder site = ServiceProcess.builder("fleet-site", directory.resolve("site"))
                 .inside()

@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -37,6 +38,8 @@ class AclWarningsTest {
     private static final List<String> NAMES = List.of("a", "b", "to-a", "z");
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void reportsExactlyTheDenyRulesThatAnEarlierAllowRuleDefeats() {
         int defeated = 0;
         for (int seed = 0; seed < SEEDS; seed++) {

@@ -104,6 +104,8 @@ class SslBundleIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void usesTheSelectedKeyOfAPkcs12FileAndReconnectsAfterAReload() throws Exception {
         Path file = pkcs12(authority.issue("unused"), authority.issue("first"), authority.issue("also-unused"));
         String undefined = """
@@ -132,6 +134,8 @@ class SslBundleIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void usesAnEncryptedKeyAndAnnouncesTheExpiryOfEachCertificate() throws Exception {
         KeyPairFiles own = authority.issueExpiringIn(Duration.ofHours(1), "site7");
         Path encrypted = directory.resolve("encrypted.key");

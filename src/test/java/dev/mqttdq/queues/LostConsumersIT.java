@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer that does not consume what it was sent: another one gets it, and nothing is lost. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class LostConsumersIT {
 
     private static final int WINDOW = 10;
@@ -56,8 +58,6 @@ class LostConsumersIT {
 
     @ParameterizedTest
     @ValueSource(ints = {0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99})
-    @Tag("slow")
-    @Tag("ci")
     void rejectedMessagesGoToAnotherConsumer(int code) {
         String queue = "rejects-" + code;
         createFull(queue);
@@ -104,8 +104,6 @@ class LostConsumersIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void messagesOfAHungClientAreRedeliveredAfterItsKeepAlive() {
         createFull("hangs");
         try (WireClient hanging = WireClient.connected(

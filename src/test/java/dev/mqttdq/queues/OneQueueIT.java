@@ -54,6 +54,8 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class OneQueueIT {
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -127,8 +129,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aGroupAndTheGracePeriodWorkAtAnotherInstance() {
         String queue = nameAt(nodes.get(1), "commands");
         nodes.get(0).queues().createRegular(queue, "fleet/#", "\"group_levels\": 2, \"unsubscribe_grace\": \"5m\"");
@@ -151,8 +151,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aDeviceGetsItsCommandsAtAnyInstanceAndTheirOutcomesReachAnother() {
         QueueNode other = nodes.get(0);
         try (DeviceSituations pump = new DeviceSituations(
@@ -170,8 +168,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void consumersAtDifferentInstancesShareAQueue() {
         String queue = nameAt(nodes.get(1), "shared");
         nodes.get(0).queues().createRegular(queue, "shared/#", "\"dispatch_strategy\": \"round_robin\"");
@@ -194,8 +190,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aLastValueNeverGoesBackwards() {
         String queue = nameAt(nodes.get(1), "values");
         nodes.get(2).queues().create(queue, "values/#", "");
@@ -226,8 +220,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void theOwnerReceivesEveryAcknowledgement() {
         String queue = nameAt(nodes.get(0), "answers");
         String dead = nameAt(nodes.get(1), "dead");
@@ -268,8 +260,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void nothingIsLostWhileTheOwnerIsUnreachable() {
         QueueNode owner = nodes.get(1);
         String queue = nameAt(owner, "killed");
@@ -303,8 +293,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aQueueMovesWithThePeerListAndItsFormerOwnerDeliversTheRest() {
         QueueNode former = nodes.get(2);
         String queue = nameAt(former, "moved");
@@ -347,8 +335,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aSubscriptionCreatesItsQueueAtTheOwner() {
         String other = nameAt(nodes.get(0), "present");
         nodes.get(0).queues().create(other, "present/#", "");
@@ -363,8 +349,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aRelayedConsumerLeavesAnOversizedMessageToOthers() {
         String queue = nameAt(nodes.get(0), "sized");
         nodes.get(0).queues().createRegular(queue, "sized/#", "");
@@ -388,8 +372,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aRenameThatMovesTheQueueIsTransparentToConsumers() {
         String before = nameAt(nodes.get(0), "before");
         String after = nameAt(nodes.get(1), "after");
@@ -407,8 +389,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aMoveKeepsDeadLettersReachableAndDeletingByIdAffectsOnlyTheOwner() {
         QueueNode former = nodes.get(2);
         String queue = nameAt(former, "letters");
@@ -448,8 +428,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aNameInUseAtAnotherInstanceIsRejected() {
         String first = nameAt(nodes.get(0), "first");
         String second = nameAt(nodes.get(1), "second");
@@ -483,8 +461,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aRemoteDeadLetterQueueReceivesEvictedAndLargeMessagesAsNew() {
         String queue = nameAt(nodes.get(0), "evicting");
         String dead = nameAt(nodes.get(1), "evicted");
@@ -513,8 +489,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void anyInstanceExportsTheWholeQueue() {
         String queue = nameAt(nodes.get(0), "export");
         nodes.get(0).queues().createRegular(queue, "export/#", "");
@@ -531,8 +505,6 @@ class OneQueueIT {
     }
 
     @Test
-    @Tag("slow")
-    @Tag("ci")
     void aTransferFromAPeerWithAnotherClockKeepsTheAge() {
         QueueNode owner = nodes.get(0);
         String queue = nameAt(owner, "skewed");

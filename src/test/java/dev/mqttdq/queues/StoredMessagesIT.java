@@ -20,11 +20,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What is published while nobody listens reaches consumers later, whole and unchanged. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class StoredMessagesIT {
 
     private final QueueNode node;

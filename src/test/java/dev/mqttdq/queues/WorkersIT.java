@@ -15,6 +15,7 @@ import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
 import io.netty.handler.codec.mqtt.MqttQoS;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import tools.jackson.databind.JsonNode;
@@ -75,6 +76,8 @@ class WorkersIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRenamedQueueKeepsItsBacklogNewMessagesAndConsumers() {
         node.queues().createRegular("before", "renaming/#", "\"consumer_max_inflight\": 1");
         try (Publisher publisher = Publisher.to(local);

@@ -94,6 +94,8 @@ class ReplayIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theDocumentedCommandsReplayAndExportAPeriodInOrder(@TempDir Path directory) throws Exception {
         Publisher.publishAll(local, 150, 1, "devices/1/temp", "devices/2/temp", "devices/1/other");
         awaitKept("to-cloud", 450);

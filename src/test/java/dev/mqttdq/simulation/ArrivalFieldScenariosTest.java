@@ -22,11 +22,14 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /** {@code arrival_field}, with the production bridges in virtual time. */
+@Tag("slow")
+@Tag("ci")
 class ArrivalFieldScenariosTest {
 
     private static final String PLAIN = """

@@ -12,12 +12,15 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code topic_interval_by = arrival}. Each payload is the second in which it was published. */
+@Tag("slow")
+@Tag("ci")
 class ArrivalIntervalScenariosTest {
 
     private static final String BY_ARRIVAL = """

@@ -261,6 +261,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void anOverflowKeepsTheNewestMessagesWhileReceiptsAreOutstanding() {
         Node site = sender("site", "buffer_pool_size = 1, queue.max_total_bytes = 1MB, ack_timeout_s = 120");
         List<String> payloads = new ArrayList<>();
@@ -280,6 +282,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void batchesShrinkBelowALimitAboveWhichTheBrokerDropsThemSilently() {
         network.cloud.loses = (clientId, message) -> message.payload().length > 2_000;
         Node hub = network.start("hub", RECEIVER);
@@ -301,6 +305,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aMessageWithoutAReceiptBacksOffAndStaysVisibleWhileOtherPartitionsFlow() {
         network.cloud.loses = (clientId, message) -> message.payload().length > 50_000;
         Node hub = network.start("hub", RECEIVER);
@@ -487,6 +493,8 @@ class BatchScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theSearchForASizeThatTheBrokerAcceptsWaitsOnlyForTheConnectBudget() {
         network.cloud.maxPayloadBytes = 300;
         Node site = network.start(

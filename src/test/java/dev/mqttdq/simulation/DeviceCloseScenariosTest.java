@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A closed connection is no proof that a command is at fault, but every command ends. */
+@Tag("slow")
+@Tag("ci")
 class DeviceCloseScenariosTest extends DeviceQueueScenario {
 
     @Test

@@ -8,12 +8,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.handler.codec.mqtt.MqttVersion;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A device gets the commands that its ordinary filters match, and no others. */
+@Tag("slow")
+@Tag("ci")
 class DeviceFilterScenariosTest extends DeviceQueueScenario {
 
     private static final String SETTINGS = "queues.declare.s { topic_filter = \"d/+/set\", consumers = devices }";

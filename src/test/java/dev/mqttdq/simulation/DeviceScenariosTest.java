@@ -11,12 +11,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A device that is awake on a good link gets its next command, or the status names it and a remedy that works. */
+@Tag("slow")
+@Tag("ci")
 class DeviceScenariosTest extends DeviceQueueScenario {
 
     private static final String GROUPS = "group_levels = 2";

@@ -62,6 +62,8 @@ class DrainPaceScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aPollersBurstsReachASlowSubscriber() {
         startAndLoseTheRemote(PLAIN);
         for (int burst = 0; burst < 5; burst++) {
@@ -119,6 +121,8 @@ class DrainPaceScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aLiveBurstBesideADeniedTopicIsNotPaced() {
         Restrictions acl = new Restrictions(site.scheduler);
         acl.denies = "a/denied"::equals;
@@ -135,6 +139,8 @@ class DrainPaceScenariosTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"max_publish_rate = 0", "max_publish_rate = 5000"})
+    @Tag("slow")
+    @Tag("ci")
     void aWrittenRateReplacesThePaceDuringADrain(String rate) {
         collectOldBacklog(PLAIN);
         site.uplink.setState(Link.State.UP);
@@ -147,6 +153,8 @@ class DrainPaceScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theStatusIsOkAndShowsThePaceAndTheEndOfTheDrain() {
         collectOldBacklog(PLAIN);
         site.uplink.setState(Link.State.UP);
@@ -163,6 +171,8 @@ class DrainPaceScenariosTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    @Tag("ci")
     void aStartWithALateClockDoesNotTakeTheBacklogForLive(boolean crash) throws IOException {
         site.systemClock = site.scheduler.clock();
         collectOldBacklog(PLAIN);
@@ -181,6 +191,8 @@ class DrainPaceScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aReplayDoesNotRaiseItsOwnRate() {
         collectOldBacklog(PLAIN + "bridges.up.queue.keep_delivered = 24h");
         drain(0);

@@ -12,12 +12,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Poison messages on connections that several connectors share, in virtual time. */
+@Tag("slow")
+@Tag("ci")
 class SharedIsolationScenariosTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Edits that leave a backlog without valid topics, amid outages and crashes. Each message must arrive or remain a dead
  * letter. {@code -Dtemplates.seeds} sets the number of seeds.
  */
+@Tag("slow")
+@Tag("ci")
 class TemplateEditScenariosTest {
 
     private static final String RIGHT = """

@@ -67,6 +67,8 @@ class TopicMoveScenariosTest {
 
     @ParameterizedTest
     @CsvSource({"one, a/east/#, ''", "one, a/#, " + EXCLUDE_WEST, "new, a/east/#, renamed_from = one"})
+    @Tag("slow")
+    @Tag("ci")
     void aSplitWhileStoppedForwardsTheBacklogOfTheSession(String name, String filter, String more) {
         site.start(WHOLE);
         site.stop();
@@ -78,6 +80,8 @@ class TopicMoveScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void theStatusNamesAMoveThatCannotFinishAlsoAfterACrash() throws IOException {
         site.start(WHOLE);
         site.local.refused.add("a/west/#");
@@ -96,6 +100,8 @@ class TopicMoveScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void anExclusionAppliesAfterHalfAMinuteOfSteadyTrafficAndAfterARestart() {
         site.start(WHOLE);
         site.reload(EXCLUDED);
@@ -112,6 +118,8 @@ class TopicMoveScenariosTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8, 20, 45, 900})
+    @Tag("slow")
+    @Tag("ci")
     void aStalledBrokerDoesNotEndTheMoveOfAnExclusion(int stallSeconds) {
         site.local.maxInflight = 1;
         site.start(WHOLE);
@@ -151,6 +159,8 @@ class TopicMoveScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void anExclusionAppliesSoonIfTheBrokerRespondsAndSendsNothing() {
         site.start(WHOLE);
         site.stop();
@@ -164,6 +174,8 @@ class TopicMoveScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRemovedBridgeStaysSubscribedUntilTheWidenedOneIs() {
         site.start(SPLIT);
         site.local.refused.add("a/#");
@@ -180,6 +192,8 @@ class TopicMoveScenariosTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aTopicThatMovesNowhereStopsAtOnceAndIsCounted() {
         String archive = "remotes.archive.server = \"127.0.0.1:1\"\n"
                 + bridge("archive", "a/#", "remote = archive, remote_topic = \"archive/${topic}\"");

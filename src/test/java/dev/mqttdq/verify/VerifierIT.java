@@ -46,6 +46,8 @@ import org.springframework.integration.dsl.context.IntegrationFlowContext;
 /** One service whose bridges each forward the topics under their own name. */
 @RequiresPrograms({"mosquitto", "mosquitto_passwd"})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
+@Tag("ci")
 class VerifierIT {
 
     private Mosquitto local;
@@ -156,8 +158,6 @@ class VerifierIT {
         "v4/unreadable, 4, ACKNOWLEDGED_NOT_VERIFIED, Allow the account to read",
         "single/ok, 45, ACKNOWLEDGED_NOT_VERIFIED, number of connections is limited"
     })
-    @Tag("slow")
-    @Tag("ci")
     void namesTheCause(String topic, int seconds, Outcome outcome, String cause) {
         // Some causes show only at the timeout. That is short, so a run on a busy machine may need repeating.
         await().untilAsserted(() -> {

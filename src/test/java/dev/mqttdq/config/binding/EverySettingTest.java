@@ -165,6 +165,8 @@ class EverySettingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"unlimited", "none", "-1", "0", "infinity", "off"})
+    @Tag("slow")
+    @Tag("ci")
     void aValueThatMeansNoLimitElsewhereIsExplained(String value) {
         assertFinding(
                 place -> place.key.matches(".*(max_|limits\\.|dead_letter_bytes).*")
@@ -175,6 +177,8 @@ class EverySettingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aPlaceholderThatStaysIsNamed() {
         Predicate<Place> standsAlone = place -> !place.key.matches(
                 ".*\\.(source|remote|state_remote|at|certfile|keyfile|auth_data_file|auth_method|site|password_file|password|batch.topic)"
@@ -225,6 +229,8 @@ class EverySettingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aRefusalNamesItsRealCause() {
         assertFinding(place -> !place.setting.type().isList(), List.of("a"), "one value, not a list");
         assertThat(places(place ->
@@ -254,6 +260,8 @@ class EverySettingTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aKeyInTheWrongSectionGetsItsPlace() {
         assertThat(places(place -> place.key.matches("bridges\\.b\\.\\w+\\..*")))
                 .allSatisfy(place -> {

@@ -47,6 +47,8 @@ class BatchSenderIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aReceiptConfirmsOnlyPositionsThatWereSent() throws InvalidBatchException {
         try (RemoteSide bridge = RemoteSide.started(settings(TOPIC))) {
             bridge.append("t", "first", Qos.AT_LEAST_ONCE);

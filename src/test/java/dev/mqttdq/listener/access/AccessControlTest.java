@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.NullSource;
@@ -243,6 +244,8 @@ class AccessControlTest {
 
     /** A subscription displaces the consumer of the group that it reads, so both need the same permission. */
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void noDeviceReadsOrTakesOverAGroupThatItsRulesDeny() {
         Random random = new Random(2);
         Supplier<String> anyFilter = () -> FILTERS.get(random.nextInt(FILTERS.size()));

@@ -17,10 +17,13 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Random histories of a gateway without a clock battery: boots, power failures, restarts and clock steps. */
+@Tag("slow")
+@Tag("ci")
 class ClockHistoriesTest {
 
     private static final int SEEDS = Integer.getInteger("clock.histories", 300);

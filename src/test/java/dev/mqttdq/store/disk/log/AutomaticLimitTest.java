@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -173,6 +174,8 @@ class AutomaticLimitTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aLargeBacklogGivesWayToTheGuaranteedSizeOfOthers() {
         PartitionSettings larger = new PartitionSettings(MEGABYTE / 4, 4 * GUARANTEED, false).growing(Growth.BACKLOG);
         try (QueueFixture large = open("a", larger);

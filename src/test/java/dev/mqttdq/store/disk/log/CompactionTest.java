@@ -50,6 +50,8 @@ class CompactionTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aHotKeyDoesNotPinTheFilesOfItsUpdates() {
         try (QueueFixture queue = QueueFixture.open(directory, SETTINGS)) {
             List<CompletableFuture<Void>> stored = new ArrayList<>();

@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +112,8 @@ class CompressionTest {
     /** Topics that alternate leave short runs, and topics in bursts leave long ones. */
     @ParameterizedTest
     @ValueSource(ints = {1, 200})
+    @Tag("slow")
+    @Tag("ci")
     void afterDeletionsByTopicTheShareStillDescribesTheFiles(int run) {
         try (ReadingsLog readings = open("a", settings(MEGABYTE, PartitionSettings.Use.BRIDGE), NUMBERS)) {
             readings.fill(12, 4 * BATCH);
