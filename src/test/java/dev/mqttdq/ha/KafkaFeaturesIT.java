@@ -4,6 +4,8 @@ import static dev.mqttdq.ha.Site.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.ha.Site.Instance;
+import dev.mqttdq.testkit.Arrival;
+import dev.mqttdq.testkit.Commands;
 import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
@@ -15,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -150,6 +153,49 @@ class KafkaFeaturesIT {
         eventually(() -> assertThat(
                         owner.process().management("/actuator/prometheus").body())
                 .doesNotContain("mqtt_dq_engine_owned_slots 0"));
+    }
+
+    @Test
+    void aCarriedBacklogSurvivesATakeoverAndArrivesOnce(@TempDir Path stick) {
+        configure(Site.bridge("carried", "carry/#", "queue.keep_delivered = 1h"));
+        awaitOk("carried");
+        String file = stick.resolve("backlog.ndjson.gz").toString();
+        try (Subscriber subscriber = Subscriber.to(site.remote, "carry/#")) {
+            Publisher.publishAll(site.local, 5, 1, "carry/early");
+            subscriber.awaitSize(5);
+            eventually(() -> assertThat(
+                            site.any().bridge("carried").path("publish").asInt())
+                    .isEqualTo(5));
+            fill("carried", "carry/late", 30);
+            Instance owner = site.ownerOfBridge("carried");
+            ServiceProcess other = site.other(owner).process();
+
+            String found = Commands.run(other, "messages", "find", "carried", "--topic=carry/#");
+            assertThat(found.lines().filter(row -> row.matches(".* carry/early +delivered .*")))
+                    .hasSize(5);
+            assertThat(found.lines().filter(row -> row.matches(".* carry/late +waiting .*")))
+                    .hasSize(30);
+            assertThat(Commands.run(other, "messages", "export", "carried", "--output=" + file, "--remove"))
+                    .contains("Exported 30 messages", "Removed 30 of 30 messages");
+            assertThat(other.json("/bridges/carried/messages").path("messages")).isEmpty();
+            assertThat(Commands.run(other, "messages", "import", "carried", file))
+                    .contains("Imported 30 of 30 messages");
+
+            owner.process().kill();
+            expect(204, "POST", "/bridges/carried/resume");
+            awaitOk("carried");
+            // It follows the backlog of its topic, so a removed message that came back would arrive first.
+            Publisher.publishAll(site.local, 1, 1, "carry/late");
+            List<Long> expected = LongStream.concat(LongStream.range(0, 30), LongStream.of(0))
+                    .boxed()
+                    .toList();
+            eventually(() -> assertThat(subscriber.log().arrivals("carry/late"))
+                    .extracting(Arrival::seq)
+                    .isEqualTo(expected));
+            owner.start().awaitReady();
+        }
+        configure("");
+        expect(200, "DELETE", "/orphans/carried");
     }
 
     @Test

@@ -14,17 +14,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The messages of {@code verify} leave a bridge as they found it. */
 class TestMessageScenariosTest {
 
     private static final int NOT_AUTHORIZED = 135;
+    private static final String BRIDGE = "bridges.up { remote = cloud, filter_topic = \"a/#\" }\n";
 
     private ScriptedSite site;
     private Verdict verdict = Verdict.ACCEPT;
 
     @BeforeEach
-    void start(@TempDir Path directory) {
+    void createSite(@TempDir Path directory) {
         site = new ScriptedSite(directory);
         site.cloud.model.policies.add(new BrokerPolicy() {
             @Override
@@ -32,7 +35,6 @@ class TestMessageScenariosTest {
                 return verdict;
             }
         });
-        site.start("bridges.up { remote = cloud, filter_topic = \"a/#\", remote_topic = \"${topic}\" }");
     }
 
     @AfterEach
@@ -42,6 +44,7 @@ class TestMessageScenariosTest {
 
     @Test
     void aTestMessageWaitsForNoSubscriber() {
+        site.start(BRIDGE);
         publish("21.5");
         reconnectWithoutSubscriber();
 
@@ -53,6 +56,7 @@ class TestMessageScenariosTest {
 
     @Test
     void theProbesOwnSubscriptionMakesNoMessageWait() {
+        site.start(BRIDGE);
         publish(testPayload());
         reconnectWithoutSubscriber();
 
@@ -63,6 +67,7 @@ class TestMessageScenariosTest {
 
     @Test
     void refusedTestMessagesExpireOnceTheProbeHasEnded() {
+        site.start(BRIDGE);
         verdict = Verdict.reject(NOT_AUTHORIZED);
         publish(testPayload() + " 1/2");
         publish(testPayload());
@@ -76,8 +81,58 @@ class TestMessageScenariosTest {
         assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "remotes.cloud.connections = 1", "bridges.up.remote_session = persistent"})
+    void onlyTheTestMessageOfARefusedTopicExpiresAlsoAfterAPowerFailure(String setting) {
+        site.start(BRIDGE + setting);
+        verdict = Verdict.reject(NOT_AUTHORIZED);
+        publish(testPayload());
+        publish("21.5");
+        publish("21.6");
+
+        site.disk.failPower();
+        site.reboot();
+        site.start(BRIDGE + setting);
+        site.run(ofMinutes(5));
+        verdict = Verdict.ACCEPT;
+        site.run(ofMinutes(2));
+
+        assertThat(site.cloud.values("a/1")).containsExactly("21.5", "21.6");
+        assertThat(site.bridge("up").counts().dropByReason()).containsEntry("expired", 1L);
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void aReadingThatReplacesARefusedTestMessageDoesNotExpire() {
+        site.start(BRIDGE + "bridges.up.queue.keep = latest");
+        verdict = Verdict.reject(NOT_AUTHORIZED);
+        publish(testPayload());
+        publish("21.5");
+
+        site.run(ofMinutes(5));
+        verdict = Verdict.ACCEPT;
+        site.run(ofMinutes(2));
+
+        assertThat(site.cloud.values("a/1")).containsExactly("21.5");
+    }
+
+    @Test
+    void aTestMessageThatOnlyWaitedThroughAnOutageIsDelivered() {
+        site.start(BRIDGE);
+        String payload = testPayload();
+        site.uplink.setState(Link.State.REFUSING);
+        publish(payload);
+
+        site.run(ofMinutes(5));
+        site.uplink.setState(Link.State.UP);
+        site.run(ofMinutes(1));
+
+        assertThat(site.cloud.values("a/1")).containsExactly(payload);
+    }
+
     @Test
     void aRefusedMessageThatOnlyReadsLikeATestIsKept() {
+        site.start(BRIDGE);
         verdict = Verdict.reject(NOT_AUTHORIZED);
         String text = TestMessage.PREFIX + "on the second line of the packaging hall";
         publish(text);
