@@ -6,6 +6,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.TestConfiguration;
@@ -22,6 +23,8 @@ import org.springframework.test.context.TestPropertySource;
 @TestPropertySource(
         properties =
                 "spring.security.user.password={bcrypt}$2a$10$LdUAHT.ia6hyCbiD2blGROvMAs/RU/T94j4iEhHoubNq1FXrMqQx6")
+@Tag("slow")
+@Tag("ci")
 class HashedLoginTest {
 
     @Autowired

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The commands that call the REST API. */
 @ApiTest
+@Tag("slow")
+@Tag("ci")
 class ServiceCommandsTest {
 
     @Autowired

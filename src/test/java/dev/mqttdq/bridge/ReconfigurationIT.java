@@ -132,6 +132,8 @@ class ReconfigurationIT {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aFileWithTwoErrorsChangesNothingAndReportsBoth() {
         start(bridge("a", "a/${topic}", ""));
         try (Subscriber atRemote = Subscriber.to(remote, "a/#")) {

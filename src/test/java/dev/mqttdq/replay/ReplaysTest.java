@@ -29,10 +29,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replay is done only if every message of its period was delivered. */
+@Tag("slow")
+@Tag("ci")
 class ReplaysTest {
 
     private static final long START = Instant.parse("2026-01-15T10:00:00Z").toEpochMilli();

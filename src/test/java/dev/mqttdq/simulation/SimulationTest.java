@@ -21,6 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SimulationTest {
 
+    private static final long DEFAULT_SEED_COUNT = 4;
+
     /** Rare sequences of faults that the first seeds do not contain. */
     private static final long REMOVED_DURING_FAILED_RENAME = 1226;
 
@@ -51,12 +53,17 @@ class SimulationTest {
     }
 
     long seedCount() {
-        return Long.getLong("simulation.seeds", 4);
+        return Long.getLong("simulation.seeds", DEFAULT_SEED_COUNT);
     }
 
+    /** The default run has no time for the rare sequences. Every longer one includes them. */
     LongStream allSeeds() {
+        LongStream first = LongStream.rangeClosed(1, seedCount());
+        if (seedCount() <= DEFAULT_SEED_COUNT) {
+            return first;
+        }
         return LongStream.concat(
-                        LongStream.rangeClosed(1, seedCount()),
+                        first,
                         LongStream.of(
                                 REMOVED_DURING_FAILED_RENAME,
                                 RESTORED_DURING_SESSION_DRAIN,

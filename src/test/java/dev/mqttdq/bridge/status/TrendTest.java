@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -82,6 +83,8 @@ class TrendTest {
 
     @ParameterizedTest
     @CsvSource({"0.07, true", "0.07, false", "0.3, true", "0.7, false", "1, true"})
+    @Tag("slow")
+    @Tag("ci")
     void theEstimateIsSteadyOnceTwoSegmentsWereCompressed(double ratio, boolean limitIsFirst) {
         int fullSecond = 0;
         while (sawtooth(fullSecond, ratio) < CAPACITY) {
@@ -180,6 +183,8 @@ class TrendTest {
     /** A reading a second. The journal takes a page for each until it has its size, and segments shrink to a tenth. */
     @ParameterizedTest
     @CsvSource({"0, 16", "0, 64", "40000, 16", "0, 1024"})
+    @Tag("slow")
+    @Tag("ci")
     void theEstimateForASlowSourceIsAbsentOrWithinAFactorOfTwo(int restartSecond, long limitMegabytes) {
         long limit = limitMegabytes << 20;
         long segment = limit / 8;

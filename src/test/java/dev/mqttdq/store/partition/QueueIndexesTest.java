@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -349,6 +350,8 @@ class QueueIndexesTest extends EngineContract {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("ci")
     void aHistoryLeavesRoomInTheIndexForCommands() {
         PartitionQueues queues = withIndexedKeys(1_000);
         try (QueueFixture history = QueueFixture.open(directory.resolve("history"), LIMITED_GROUPS, queues);
