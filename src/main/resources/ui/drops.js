@@ -1,10 +1,10 @@
 // Divides a bridge's drop counter, which also counts dead letters and intended drops. Everything here is pure.
 
 /** The reasons that make a dead letter. DropReasonsPageTest compares both lists with the service's. */
-export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step', 'excluded'];
+export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step', 'excluded', 'late'];
 
 /** A setting, a publisher or an operator has asked for these. */
-const INTENDED_REASONS = ['expired', 'purged', 'orphaned', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed', 'exported'];
+const INTENDED_REASONS = ['expired', 'purged', 'orphaned', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed', 'exported', 'late'];
 
 /** @typedef {{name: string, drop: number, drop_by_reason: Record<string, number>, evicted_dead_letters: number}} Bridge */
 /** @typedef {{bridges?: Record<string, {queue?: {dead_letter_bytes?: string | number}}>}} Configuration */
@@ -21,5 +21,6 @@ export function dropsOf(bridge, active) {
   const keepsNone = parseFloat(String(active?.bridges?.[bridge.name]?.queue?.dead_letter_bytes)) === 0;
   const deadLettered = keepsNone ? 0 : sum(DEAD_LETTER_REASONS);
   const dropped = bridge.drop - deadLettered + (keepsNone ? 0 : bridge.evicted_dead_letters);
-  return {deadLettered, dropped, lost: dropped - sum(INTENDED_REASONS)};
+  const intended = INTENDED_REASONS.filter(reason => keepsNone || !DEAD_LETTER_REASONS.includes(reason));
+  return {deadLettered, dropped, lost: dropped - sum(intended)};
 }

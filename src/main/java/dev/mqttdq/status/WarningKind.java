@@ -42,6 +42,7 @@ public enum WarningKind implements Labelled {
     SESSION_EXPIRY_REDUCED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     FIRST_HOP_FAILED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.ON_CHANGE),
     BROKER_BACKLOG(Effect.NOTICE, Lifetime.EVENT, LogPolicy.SUMMARIZED),
+    SESSION_DISCARDED(Effect.NOTICE, Lifetime.EVENT, LogPolicy.SUMMARIZED),
     UNSUBSCRIBE_PENDING(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
     LEGACY_PROTOCOL(Effect.NOTICE, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     LOSS_UNOBSERVABLE(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
