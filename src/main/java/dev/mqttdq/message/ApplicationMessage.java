@@ -29,6 +29,8 @@ public record ApplicationMessage(
     /** The Content Type of a record in an {@code outcome_queue}. */
     public static final String OUTCOME_TYPE = "application/vnd.mqtt-dq.outcome+json";
 
+    private static final long MAX_EXPIRY = Integer.MAX_VALUE;
+
     public boolean hasOutcomeType() {
         return OUTCOME_TYPE.equals(properties.contentType());
     }
@@ -54,6 +56,27 @@ public record ApplicationMessage(
                 ? Optional.empty()
                 : Optional.of(new ApplicationMessage(
                         topic, payload, qos, retain, arrivedAtMillis, properties.withMessageExpiry(left)));
+    }
+
+    /** The message with a Message Expiry Interval that ends at most this many seconds from now. */
+    public ApplicationMessage expiringWithin(long seconds, long nowMillis) {
+        long interval = Math.min(seconds, MAX_EXPIRY) + Math.max(0, nowMillis - arrivedAtMillis) / 1000;
+        Long own = properties.messageExpiry();
+        if (own != null && own <= interval) {
+            return this;
+        }
+        return new ApplicationMessage(
+                topic, payload, qos, retain, arrivedAtMillis, properties.withMessageExpiry(interval));
+    }
+
+    /** The message after a wait elsewhere, which counts towards its Message Expiry Interval. */
+    public ApplicationMessage afterWaiting(long seconds) {
+        Long interval = properties.messageExpiry();
+        if (interval == null) {
+            return this;
+        }
+        MessageProperties shortened = properties.withMessageExpiry(Math.max(0, interval - seconds));
+        return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, shortened);
     }
 
     /** The wall-clock time at which its delay ends; its arrival time if it has no valid delay. */

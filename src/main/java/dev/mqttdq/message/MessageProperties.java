@@ -59,7 +59,7 @@ public record MessageProperties(
     }
 
     /** The value of a user property as a number of up to nine digits; 0 if no property with this key has one. */
-    int number(String key) {
+    public int number(String key) {
         for (UserProperty property : userProperties) {
             if (property.key().equals(key) && NUMBER.matcher(property.value()).matches()) {
                 return Integer.parseInt(property.value());

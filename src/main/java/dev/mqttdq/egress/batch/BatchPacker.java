@@ -43,8 +43,11 @@ final class BatchPacker {
     /** How long an overdue batch waits for messages that are being read from disk. */
     private static final long READ_WAIT = Duration.ofMillis(250).toNanos();
 
-    /** @param bytesBefore the size of its messages as separate packets */
-    record Packed(long number, List<StreamCursor.Section> sections, byte[] payload, long bytesBefore) {
+    /**
+     * @param bytesBefore the size of its messages as separate packets
+     * @param expires whether any of its messages has a Message Expiry Interval
+     */
+    record Packed(long number, List<StreamCursor.Section> sections, byte[] payload, long bytesBefore, boolean expires) {
 
         StreamCursor.Section first() {
             return sections.get(0);
@@ -340,7 +343,7 @@ final class BatchPacker {
             return Outgoing.excluded();
         }
         ApplicationMessage forwarded = context.forwarded(cursor.feed, stored, settings.get());
-        Outgoing outgoing = Outgoing.inBatch(forwarded, settings.get(), nowMillis)
+        Outgoing outgoing = Outgoing.inBatch(withMaxAge(forwarded, nowMillis), settings.get(), nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());
         // The receiver would refuse the whole batch.
         return outgoing instanceof Outgoing.Send send
@@ -349,6 +352,19 @@ final class BatchPacker {
                         DropReason.PACKET_TOO_LARGE,
                         "a batch allows " + BatchCodec.MAX_USER_PROPERTIES + " user properties per message")
                 : outgoing;
+    }
+
+    /**
+     * Passes the rest of {@code queue.max_age} on to the receiver, as an expiry. Not for a retained message, which the
+     * final broker would then delete although it is still the current state.
+     */
+    private ApplicationMessage withMaxAge(ApplicationMessage message, long nowMillis) {
+        Duration maxAge = settings.get().queue().maxAge();
+        long leftMillis = maxAge.toMillis() - Math.max(0, nowMillis - message.arrivedAtMillis());
+        if (leftMillis <= 0 || settings.get().remoteRetain().apply(message.retain())) {
+            return message;
+        }
+        return message.expiringWithin((leftMillis + 999) / 1000, nowMillis);
     }
 
     private Packed pack(List<Share> shares) {
@@ -376,6 +392,9 @@ final class BatchPacker {
                 settings.get().batch().receipts(),
                 conflicts.isRecent(context.runtime().loop().nanoTime()),
                 sections.stream().map(section -> section.header()).toList());
-        return new Packed(number, sections, BatchCodec.encode(new BatchCodec.Batch(header, messages)), bytesBefore);
+        boolean expires =
+                messages.stream().anyMatch(message -> message.properties().messageExpiry() != null);
+        byte[] payload = BatchCodec.encode(new BatchCodec.Batch(header, messages));
+        return new Packed(number, sections, payload, bytesBefore, expires);
     }
 }

@@ -2,9 +2,11 @@ package dev.mqttdq.egress.batch;
 
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.batch.BatchWait;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
@@ -45,7 +47,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private static final int MAX_BATCHES_PER_ITERATION = 2;
 
     /** The fixed header, packet ID and properties of a PUBLISH, with room for a topic alias. */
-    private static final int PACKET_OVERHEAD = 16;
+    private static final int PACKET_OVERHEAD = 16 + BatchWait.PROPERTY_BYTES;
 
     private final String topic;
     private final BatchPacker packer;
@@ -137,11 +139,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
         BatchPacker.Packed batch = packer.next(maxBytes, maxPayload, only);
         if (batch != null) {
             OutboundPublish publish = new OutboundPublish(
-                    topic,
-                    batch.payload(),
-                    Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()),
-                    false,
-                    MessageProperties.NONE);
+                    topic, batch.payload(), Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()), false, propertiesOf(batch));
             BatchDelivery delivery = new BatchDelivery(this, batch, publish, refusals.attempt(batch));
             inflight.add(delivery);
             unsettled.add(delivery);
@@ -192,6 +190,18 @@ public final class BatchSender extends Sender<BatchDelivery> {
                         maxBytesAfterFull)
                 .min()
                 .orElseThrow();
+    }
+
+    private MessageProperties propertiesOf(BatchPacker.Packed batch) {
+        boolean v5 =
+                settings.protoVer() == ProtocolVersion.V5 && limits.features().version() == ProtocolVersion.V5;
+        return v5 && batch.expires() ? BatchWait.properties(settings.remote().profile()) : MessageProperties.NONE;
+    }
+
+    /** A resumed session would send the batch as it was packed, so the outage would not count as its wait. */
+    @Override
+    public boolean hasExpiredInflight() {
+        return inflight.stream().anyMatch(delivery -> delivery.batch().expires());
     }
 
     private long maxPayload() {

@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.batch;
 import dev.mqttdq.batch.BatchCodec;
 import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.batch.BatchWait;
 import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
@@ -390,12 +391,14 @@ public final class Unbatcher {
                 List<ApplicationMessage> unpacked) {
             String topic = received.batch.topic();
             long[] at = section.expand();
+            long waited =
+                    BatchWait.secondsOf(received.batch, runtime.messageClock().millis());
             for (int i = 0; i < at.length; i++) {
                 if (stream.isStored(at[i]) || (senderKeeps && stream.isSuperseded(at[i]))) {
                     duplicates++;
                     continue;
                 }
-                ApplicationMessage message = unpacked.get(i);
+                ApplicationMessage message = unpacked.get(i).afterWaiting(waited);
                 String key = PositionStore.recordKey(
                         topic, section.id(), at[i], superseding.contains(stream) ? stream.settledBelow() : 0);
                 int partition = TopicHash.partition(message.topic(), appends.size());
