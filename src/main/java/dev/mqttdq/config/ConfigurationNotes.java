@@ -21,6 +21,7 @@ final class ConfigurationNotes {
     static List<String> of(Configuration configuration) {
         ConfigurationNotes found = new ConfigurationNotes(configuration);
         configuration.listenerBridges().forEach(found::explainCommitInterval);
+        configuration.bridges().values().forEach(found::explainMaxAge);
         configuration.queues().declared().values().stream()
                 .filter(MessageQueueSettings::servesDevices)
                 .forEach(found::explainFleetWideRules);
@@ -49,6 +50,14 @@ final class ConfigurationNotes {
                         + ", and subscribing consumes a device's commands; put ${username} in place of the device's name,"
                         + " and watch devices in the web UI");
             }
+        }
+    }
+
+    private void explainMaxAge(BridgeSettings bridge) {
+        boolean hasRemoteSource = !bridge.source().isLocal() && !bridge.source().isListener();
+        if (hasRemoteSource && !bridge.queue().maxAge().isZero() && !bridge.hasDeadline()) {
+            notes.add("bridges." + bridge.name() + ".queue.max_age does not count the time that a message waits at "
+                    + bridge.source().key() + "; set deadline instead if an old command must never run");
         }
     }
 

@@ -48,6 +48,8 @@ public final class IngressAdapter extends SourceAdapter {
     private final SessionHandover sessions;
     private final MoveWatch moveWatch;
 
+    private volatile Duration deadline = Duration.ZERO;
+
     /**
      * @param budget bounds the messages that are received and not yet stored
      * @param monitor keeps warnings and counts beyond the life of this adapter
@@ -60,7 +62,7 @@ public final class IngressAdapter extends SourceAdapter {
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
         super(subscription, store, runtime, enqueued, monitor);
-        context = SessionContext.of(subscription, store, runtime, budget, monitor, move());
+        context = SessionContext.of(subscription, store, runtime, budget, monitor, move(), () -> deadline);
 
         receiver = new Receiver(context, filter, enqueued, this::session, window);
         receivers.add(receiver);
@@ -94,6 +96,11 @@ public final class IngressAdapter extends SourceAdapter {
     /** Sets which retained messages are stored and restored. Call it before the start. */
     public void setRetainedPolicy(RetainedReplay.Policy policy) {
         context.retained().setPolicy(policy);
+    }
+
+    /** Makes the sessions prove the age of their messages, unless it is zero. Call it before the start. */
+    public void setDeadline(Duration deadline) {
+        this.deadline = deadline;
     }
 
     /** Requests the retained messages of the filters that the policy restores. Does nothing while disconnected. */

@@ -5,10 +5,12 @@ import dev.mqttdq.ingress.session.OverlapDuplicates;
 import dev.mqttdq.ingress.session.RetainedMessages;
 import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.ingress.session.SessionContext;
+import dev.mqttdq.ingress.session.SourceDeadline;
 import dev.mqttdq.ingress.session.SourceSession;
 import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.Moment;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -50,6 +52,7 @@ final class Receiver implements Intake {
     private final AtomicLong arrivals = new AtomicLong();
     private volatile @Nullable AckSequence acknowledgements;
     private volatile @Nullable OverlapDuplicates duplicates;
+    private volatile @Nullable SourceDeadline deadline;
 
     /** @param session its session; called on the loop only */
     Receiver(
@@ -114,10 +117,26 @@ final class Receiver implements Intake {
         output.abandon();
     }
 
-    /** The arrival time of the oldest unacknowledged message. */
-    Optional<Long> oldestSinceNanos() {
+    @Override
+    public void stampWith(SourceDeadline proof) {
+        deadline = proof;
+    }
+
+    /** Null without a deadline, and if the age of messages is unknown. */
+    private @Nullable String deadlineKey(InboundPublish publish) {
+        SourceDeadline proof = deadline;
+        Moment earliest = proof == null ? null : proof.earliestArrival(publish);
+        return earliest == null ? null : earliest.toKey();
+    }
+
+    @Override
+    public Optional<Long> oldestSinceNanos() {
         AckSequence sequence = acknowledgements;
-        return sequence == null ? Optional.empty() : sequence.oldestSinceNanos();
+        // The sequence of a closed connection never empties.
+        if (sequence == null || sequence.connection() != session.get().connection()) {
+            return Optional.empty();
+        }
+        return sequence.oldestSinceNanos();
     }
 
     /** During a handover, two connections share the filter. */
@@ -157,7 +176,8 @@ final class Receiver implements Intake {
                 ApplicationMessage message = publish.message(arrivedAt);
                 if (retained.policy().admit(message, origin != null)) {
                     bytes += message.weight();
-                    accepted.add(new BrokerArrival(this, message, origin == null ? null : origin.key(), ticket, now));
+                    String key = origin == null ? deadlineKey(publish) : origin.key();
+                    accepted.add(new BrokerArrival(this, message, key, ticket, now));
                     continue;
                 }
             }

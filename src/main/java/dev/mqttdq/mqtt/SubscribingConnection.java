@@ -7,6 +7,7 @@ import dev.mqttdq.mqtt.packet.Suback;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The subscribing role of a connection. */
@@ -47,6 +48,12 @@ public interface SubscribingConnection extends MqttConnection {
      *     never if the connection ends first
      */
     void ping(Runnable answered);
+
+    /**
+     * Like {@link #ping}, and reports how many messages occupied the broker's in-flight window when it responded. A
+     * shared connection cannot tell, and never answers.
+     */
+    default void countInflight(IntConsumer answered) {}
 
     /** The number of PINGRESPs on this connection. */
     long pingResponses();

@@ -253,6 +253,10 @@ final class ScriptedSite implements AutoCloseable {
         platform.hangStorageUntil(scheduler.nanoTime() + duration.toNanos());
     }
 
+    void freeze(Duration duration) {
+        platform.freezeUntil(scheduler.nanoTime() + duration.toNanos());
+    }
+
     /** Cuts the uplink, makes these changes meanwhile, and lets the bridges recover. */
     void duringOutage(Runnable changes) {
         uplink.setState(Link.State.REFUSING);

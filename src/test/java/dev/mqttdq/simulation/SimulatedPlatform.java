@@ -77,6 +77,11 @@ final class SimulatedPlatform implements Platform, StoreExecutor, Waiter {
         store.suspendUntil(nanoTime);
     }
 
+    /** No thread runs until then, as after SIGSTOP. */
+    void freezeUntil(long nanoTime) {
+        loops.forEach(loop -> loop.suspendUntil(nanoTime));
+    }
+
     /** Ends the process at once. */
     @Override
     public void close() {

@@ -38,6 +38,8 @@ class SimulatedSettingsTest {
 
     /** The scenario derives these from its other choices, or an operator action sets them. */
     private static final Set<String> DERIVED = Set.of(
+            // DeadlineSeedsTest generates its own scenarios, because it needs the true time of publishing.
+            "deadline",
             "profile_limits",
             "arrival_field",
             "arrival_format",

@@ -35,7 +35,7 @@ final class RefusalCause {
 
     /** Listed by name, because elsewhere 0 means the opposite: {@code dead_letter_bytes = 0} keeps nothing. */
     private static final Pattern UNLIMITED_AT_ZERO = Pattern.compile(
-            "(.*\\.)?(max_age|max_hops|max_publish_rate|max_bytes_per_second|max_connects_per_minute|hang_up_timeout_s|ack_timeout)");
+            "(.*\\.)?(max_age|deadline|max_hops|max_publish_rate|max_bytes_per_second|max_connects_per_minute|hang_up_timeout_s|ack_timeout)");
 
     /** The kinds of unsupported hash, by their prefix. The text is never quoted, because it may be a password. */
     private static final List<Map.Entry<String, String>> HASH_KINDS = List.of(

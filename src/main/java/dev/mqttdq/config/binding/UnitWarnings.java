@@ -29,7 +29,7 @@ final class UnitWarnings {
 
     /** The settings by which messages are deleted. */
     private static final Pattern DELETING = Pattern.compile(
-            "(.*\\.)?(max_age|keep_delivered|data_retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)");
+            "(.*\\.)?(max_age|deadline|keep_delivered|data_retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)");
 
     private static final long MINUTE_MILLIS = 60_000;
     private static final long DAY_SECONDS = 86_400;

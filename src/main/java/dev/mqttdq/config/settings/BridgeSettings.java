@@ -53,6 +53,8 @@ import org.springframework.boot.context.properties.bind.Name;
  *     it.
  * @param remoteTopic Topic at the remote. {@code ${topic}} becomes the topic at the source, {@code ${topic.3}} its
  *     third level, and {@code ${topic.3..}} its levels from the third on. Applied when a message is sent.
+ * @param deadline A message is forwarded within this time of reaching its remote {@code source}, or never. One that
+ *     is late or of unknown age becomes a dead letter ({@code late}). At least 5s; 0 for no deadline.
  * @param enqueueTimeout Disk write latency in milliseconds above which a QoS 1 or 2 message logs a warning. The message
  *     is not lost.
  * @param maxInflight Maximum in-flight messages per connection. {@code auto} follows the link's bandwidth and
@@ -116,6 +118,8 @@ public record BridgeSettings(
         @Nullable TopicFilters excludeTopic,
         @Live @Nullable TopicPrefix stripPrefix,
         @Live @DefaultValue("${topic}") TopicTemplate remoteTopic,
+
+        @Quiet @DefaultValue("0") @Min(0) Duration deadline,
 
         @Live @Name("enqueue_timeout_ms") @DefaultValue("5000") @Min(1)
         Duration enqueueTimeout,
@@ -250,9 +254,16 @@ public record BridgeSettings(
         return maxInflight == 0;
     }
 
-    /** Whether a backlog is sent at the automatic pace. Batches are not, because their receiver stores them. */
+    public boolean hasDeadline() {
+        return !deadline.isZero();
+    }
+
+    /**
+     * Whether a backlog is sent at the automatic pace. Batches are not, because their receiver stores them. Nor are
+     * messages with a deadline, which the pace could make late.
+     */
     public boolean pacesBacklog() {
-        return maxPublishRate < 0 && !batch.isEnabled();
+        return maxPublishRate < 0 && !batch.isEnabled() && !hasDeadline();
     }
 
     /** The limit on all messages; 0 for none, also with {@code auto}. */

@@ -132,6 +132,7 @@ public final class ConfigurationRules {
         checkSubscriberWait(bridge, path);
         TokenRules.check(bridge, path, findings);
         BatchRules.check(configuration, bridge, path, findings);
+        DeadlineRules.check(configuration, bridge, path, findings);
         String version = path + ".proto_ver";
         if (!findings.concern(version)) {
             checkPassword(bridge.remote(), bridge.protoVer(), version);

@@ -11,6 +11,7 @@ import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.egress.retry.SubscriberWait;
+import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -393,11 +394,17 @@ public final class MessageSender extends Sender<Delivery> {
         if (context.sending().excluded().test(stored.message().topic())) {
             return Outgoing.excluded();
         }
-        Outgoing outgoing = Outgoing.of(
-                        context.forwarded(feed, stored, settings),
-                        settings,
-                        limits,
-                        context.runtime().messageClock().millis())
+        long nowMillis = context.runtime().messageClock().millis();
+        ApplicationMessage message = context.forwarded(feed, stored, settings);
+        if (settings.hasDeadline()) {
+            long seconds = Deadlines.secondsLeft(
+                    stored, settings.deadline(), context.runtime().now());
+            if (seconds <= 0) {
+                return Deadlines.missed(stored, context.runtime().now());
+            }
+            message = message.expiringWithin(seconds, nowMillis);
+        }
+        Outgoing outgoing = Outgoing.of(message, settings, limits, nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());
         return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
     }

@@ -330,7 +330,9 @@ final class FilterSubscriber {
     }
 
     private int retainHandling(TopicFilter filter, List<TopicFilter> granted) {
-        if (context.retained().policy().restores(filter)) {
+        // A retained message may be of any age, so it cannot meet a deadline.
+        if (context.retained().policy().restores(filter)
+                || !context.deadline().get().isZero()) {
             return SEND_NO_RETAINED;
         }
         int configured = subscription.source().retainHandling();

@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.mqtt.MessageListener;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,12 @@ public interface Intake {
 
     /** Whether all received messages are stored, and those of the current connection acknowledged. */
     boolean isIdle();
+
+    /** The arrival time of the oldest unacknowledged message of the current connection. */
+    Optional<Long> oldestSinceNanos();
+
+    /** Stores each further message with the moment from which its deadline counts. */
+    void stampWith(SourceDeadline deadline);
 
     /** Keeps messages in memory, unacknowledged, from the first one with such a topic until {@link #releaseHeld}. */
     void holdFrom(Predicate<String> topics);

@@ -7,10 +7,13 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.ClientRuntime;
+import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * The collaborators of the sessions of one inbound flow.
  *
+ * @param deadline supplies the bridge's {@code deadline}, zero for none; it is fixed from the start
  * @param createdNanos the time of the start or reload that created the flow
  * @param primary false for a previous session, which is drained beside the current one and leaves the monitoring of
  *     the broker to it
@@ -23,6 +26,7 @@ public record SessionContext(
         BrokerDropWatch dropWatch,
         RetainedMessages retained,
         TopicMove move,
+        Supplier<Duration> deadline,
         long createdNanos,
         boolean primary) {
 
@@ -32,7 +36,8 @@ public record SessionContext(
             ClientRuntime runtime,
             ReceiveBudget budget,
             SourceMonitor monitor,
-            TopicMove move) {
+            TopicMove move,
+            Supplier<Duration> deadline) {
         BrokerDropWatch dropWatch = new BrokerDropWatch(subscription, monitor, store, runtime);
         return new SessionContext(
                 store,
@@ -42,12 +47,13 @@ public record SessionContext(
                 dropWatch,
                 new RetainedMessages(),
                 move,
+                deadline,
                 runtime.loop().nanoTime(),
                 true);
     }
 
     SessionContext forPreviousSession() {
         return new SessionContext(
-                store, runtime, budget.sibling(), monitor, dropWatch, retained, move, createdNanos, false);
+                store, runtime, budget.sibling(), monitor, dropWatch, retained, move, deadline, createdNanos, false);
     }
 }

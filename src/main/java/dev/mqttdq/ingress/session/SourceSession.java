@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.monitor.GrantChecks;
 import dev.mqttdq.ingress.session.monitor.ResumedBacklog;
 import dev.mqttdq.ingress.session.stored.Grants;
@@ -65,6 +66,15 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Null while disconnected. */
     private @Nullable ConnectionScope scope;
 
+    /** Null before the start, and if the bridge has no deadline. */
+    private @Nullable SourceDeadline deadline;
+
+    /** Whether the latest attempt discards the session for the deadline. */
+    private boolean cleanStart;
+
+    /** Whether the deadline has discarded the session since the last connection that was used. */
+    private boolean discarded;
+
     private volatile IngressState state = IngressState.INITIAL;
 
     SourceSession(LocalSubscription subscription, SessionContext context, Intake intake, MessageListener messages) {
@@ -114,8 +124,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private ConnectionSettings connectionSettings() {
         ConnectionSettings settings = subscription.sessionSettings(sessionExpiry());
-        boolean expected = !settings.sessionExpiry().isZero() && context.store().exists(subscription);
-        return settings.with(settings.options().with(ConnectionOptions.Feature.EXPECTS_SESSION, expected));
+        boolean persistent = !settings.sessionExpiry().isZero();
+        cleanStart = deadline != null && (!persistent || deadline.needsCleanStart());
+        boolean expected = persistent && !cleanStart && context.store().exists(subscription);
+        return settings.with(settings.options()
+                .with(ConnectionOptions.Feature.EXPECTS_SESSION, expected)
+                .with(ConnectionOptions.Feature.CLEAN_START, cleanStart));
     }
 
     /** Zero ends the drained session, unless other bridges still subscribe in it. */
@@ -165,6 +179,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     void start() {
         started = true;
+        Duration limit = context.deadline().get();
+        if (deadline == null && !limit.isZero()) {
+            deadline =
+                    new SourceDeadline(limit, subscription.source(), context.runtime(), intake, supervisor::progressed);
+            intake.stampWith(deadline);
+        }
         backlog.disconnected(intake.arrivals());
         if (phase != SessionPhase.ENDED) {
             connect();
@@ -188,6 +208,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = false;
         abandonAttempt();
         supervisor.stop();
+        stopPings();
         stopDropWatch();
         grants.resume();
         endRound();
@@ -310,13 +331,21 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             ended();
             return;
         }
+        if (deadline != null && !beginDeadline(deadline, connection, connack)) {
+            return;
+        }
         arrivalsAtEarlierCheck = arrivalsAtLastCheck;
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
         } else {
             pace.noBacklog();
         }
-        checks.connected(connack, context.store().exists(subscription), banned);
+        boolean hadSession = context.store().exists(subscription);
+        checks.connected(connack, hadSession && !discarded, banned);
+        if (hadSession && discarded) {
+            checks.sessionDiscarded();
+        }
+        discarded = false;
         banned = false;
         context.store()
                 .recordProtocol(subscription.clientId(), connack.features().version());
@@ -329,9 +358,42 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         beginRound(connection, connack);
     }
 
+    /** Returns false if the connection has been given up. */
+    private boolean beginDeadline(SourceDeadline proof, SubscribingConnection connection, Connack connack) {
+        BrokerSettings source = subscription.source();
+        if (context.runtime().network().allowsOneConnection(source)) {
+            renew(new RemoteException(
+                    RemoteException.Reason.OTHER,
+                    "deadline needs a connection of its own, but " + source.displayName()
+                            + " allows only one for this account; give this bridge a remote with a second account"));
+            return false;
+        }
+        boolean v5 = connack.features().version() == ProtocolVersion.V5;
+        if (cleanStart) {
+            proof.startedClean();
+            discarded = !source.sessionExpiry().isZero();
+            if (discarded && !v5) {
+                // Before MQTT 5, a clean session ends with its connection. Only a second connect makes a lasting one.
+                grants.clear();
+                supervisor.stop();
+                supervisor.start();
+                return false;
+            }
+        }
+        proof.connected(connection, v5);
+        return true;
+    }
+
+    private void stopPings() {
+        if (deadline != null) {
+            deadline.disconnected();
+        }
+    }
+
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
+        stopPings();
         banned |= reason.suggestsBan();
         arrivalsAtLastCheck = intake.arrivals();
         backlog.disconnected(intake.arrivals());
@@ -410,6 +472,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /** Updates the warnings. Call it once a second. */
     public void check() {
+        RemoteException stale = deadline == null ? null : deadline.check();
+        if (stale != null) {
+            renew(stale);
+        }
         pace.observe(state.subscribed());
         if (scope != null) {
             arrivalsAtEarlierCheck = arrivalsAtLastCheck;

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.Moment;
 import java.time.InstantSource;
 
 /**
@@ -22,6 +23,10 @@ public record ClientRuntime(
 
     public ClientRuntime(SerialLoop loop, Network network, InstantSource messageClock) {
         this(loop, network, messageClock, Lease.PERMANENT);
+    }
+
+    public Moment now() {
+        return Moment.of(network.runId(), loop.nanoTime(), systemClock);
     }
 
     /** The same, with a {@linkplain SerialLoop#child child} of its loop. */

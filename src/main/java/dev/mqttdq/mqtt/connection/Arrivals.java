@@ -67,6 +67,10 @@ final class Arrivals {
         unreleased.set(packetId);
     }
 
+    int unreleased() {
+        return unreleased.cardinality();
+    }
+
     /** Records the PUBREL, after which the broker may reuse the packet ID. */
     void released(int packetId) {
         unreleased.clear(packetId);

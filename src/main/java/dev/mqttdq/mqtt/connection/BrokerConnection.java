@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
 
     /** The QoS 1 and 2 messages that the listener has received and not acknowledged. */
     private int unacknowledged;
+
+    /** All QoS 1 and 2 messages that the listener has received. */
+    private long received;
 
     // Each of these is set once, when the connection is started, accepted, ready, finishing or closed.
     private boolean accepted;
@@ -166,6 +170,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         for (InboundPublish publish : rest) {
             if (publish.qos() != Qos.AT_MOST_ONCE) {
                 unacknowledged++;
+                received++;
             }
         }
         if (!rest.isEmpty()) {
@@ -314,6 +319,20 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     @Override
     public void ping(Runnable answered) {
         execute(() -> pipeline().outbound.ping(answered));
+    }
+
+    @Override
+    public void countInflight(IntConsumer answered) {
+        execute(() -> {
+            InboundHandler inbound = pipeline().inbound;
+            // Acknowledgements that follow the ping reach the broker after it has responded.
+            long completed = received - unacknowledged - inbound.unreleased();
+            pipeline().outbound.ping(() -> {
+                // The messages that precede the response in this read are still in the batch.
+                inbound.deliverBatch();
+                answered.accept((int) (received - completed));
+            });
+        });
     }
 
     @Override

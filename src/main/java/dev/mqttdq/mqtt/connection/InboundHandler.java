@@ -113,6 +113,11 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
         }
     }
 
+    /** The number of QoS 2 messages between our PUBREC and the PUBREL. */
+    int unreleased() {
+        return arrivals.unreleased();
+    }
+
     void acknowledge(int packetId, Qos qos) {
         if (qos == Qos.EXACTLY_ONCE) {
             arrivals.acknowledged(packetId);

@@ -87,6 +87,16 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
     }
 
+    /** A bridge with a deadline has replaced its session on purpose, which is no loss. */
+    public void sessionDiscarded() {
+        warnings()
+                .raise(
+                        WarningKind.SESSION_DISCARDED,
+                        "started a new session at %s, because messages from before could exceed the deadline"
+                                .formatted(subscription.source().displayName()),
+                        "No action is needed. Publish again the commands that are still wanted");
+    }
+
     /** Nobody asked for the default, so its reduction does not degrade the status. */
     private void expiryReduced(Duration granted) {
         BrokerSettings source = subscription.source();

@@ -1,0 +1,32 @@
+package dev.mqttdq.egress.send;
+
+import dev.mqttdq.message.Moment;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+
+/**
+ * Applies a bridge's {@code deadline} to a stored message, whose key is the {@link Moment} from which it counts. A
+ * resent, replayed or imported message has no such key, and is late.
+ */
+final class Deadlines {
+
+    /** A broker that counts whole seconds keeps a message for up to this much longer than its expiry says. */
+    private static final long BROKER_ROUNDING_SECONDS = 1;
+
+    private Deadlines() {}
+
+    /** The Message Expiry Interval that ends within the deadline; zero or less if the message must not be sent. */
+    static long secondsLeft(StoredMessage stored, Duration deadline, Moment now) {
+        Moment since = Moment.ofKey(stored.key());
+        return since == null ? 0 : since.remainderOf(deadline, now).toSeconds() - BROKER_ROUNDING_SECONDS;
+    }
+
+    static Outgoing.Impossible missed(StoredMessage stored, Moment now) {
+        Moment since = Moment.ofKey(stored.key());
+        if (since == null || since.run() != now.run()) {
+            return new Outgoing.Impossible(DropReason.LATE, "its age is unknown, so it may exceed the deadline");
+        }
+        return new Outgoing.Impossible(DropReason.LATE, "it could not be forwarded within the deadline");
+    }
+}

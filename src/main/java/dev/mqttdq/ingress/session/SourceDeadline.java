@@ -1,0 +1,180 @@
+package dev.mqttdq.ingress.session;
+
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.message.Moment;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.client.ClientRuntime;
+import dev.mqttdq.mqtt.packet.InboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.RemoteException.Reason;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proves how old the messages of a session can be, for a bridge with a {@code deadline}.
+ *
+ * <p>A broker sends a message as soon as its in-flight window has room, and answers a ping in order. If the window had
+ * room at the response, every later message thus reached the broker after the ping was sent. Without such a proof, the
+ * previous one stays in force, also across a reconnect. A session whose proof is too old is discarded.
+ *
+ * <p>Belongs to the session's loop; any thread may call {@link #earliestArrival}.
+ */
+public final class SourceDeadline {
+
+    private static final int PINGS_PER_DEADLINE = 6;
+
+    /** A ping that has proved nothing is repeated this much sooner. */
+    private static final int RETRIES_PER_INTERVAL = 10;
+
+    /** MQTT does not announce a broker's window. This is RabbitMQ's, the smallest default that we know. */
+    private static final int ASSUMED_WINDOW = 10;
+
+    private static final Duration MIN_PING_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Duration deadline;
+    private final Duration interval;
+    private final BrokerSettings source;
+    private final ClientRuntime runtime;
+    private final Intake intake;
+    private final Runnable onProof;
+
+    /** No message that is still to come reached the broker before this moment. Null while that is unknown. */
+    private volatile @Nullable Moment earliestArrival;
+
+    /** The same for a message that was in flight at that proof, which the broker may deliver again. */
+    private volatile @Nullable Moment earliestRedelivery;
+
+    /** Before MQTT 5, each SUBSCRIBE queues the retained messages. They can outlast its connection. */
+    private volatile boolean hasRetainedCopies;
+
+    // These describe the current connection.
+    private boolean hasProof;
+    private long lastProofNanos;
+    private @Nullable SubscribingConnection connection;
+    private @Nullable Long pingSentAtNanos;
+    private Duration roundTrip = Duration.ZERO;
+
+    /** The broker's in-flight window is at least this large. */
+    private int minWindow;
+
+    /** @param onProof runs whenever a ping has shown that the session is up to date */
+    SourceDeadline(Duration deadline, BrokerSettings source, ClientRuntime runtime, Intake intake, Runnable onProof) {
+        this.deadline = deadline;
+        interval = deadline.dividedBy(PINGS_PER_DEADLINE);
+        this.source = source;
+        this.runtime = runtime;
+        this.intake = intake;
+        this.onProof = onProof;
+    }
+
+    /** The moment from which the deadline of a message that arrives now counts; null if its age is unknown. */
+    public @Nullable Moment earliestArrival(InboundPublish publish) {
+        if (publish.retain() && hasRetainedCopies) {
+            return null;
+        }
+        return publish.duplicate() ? earliestRedelivery : earliestArrival;
+    }
+
+    /**
+     * Whether the next CONNECT must discard the session, because its proof is older than half the deadline. A resumed
+     * session needs the other half to catch up. Call it while disconnected.
+     */
+    boolean needsCleanStart() {
+        if (!isProvenWithin(deadline.dividedBy(2))) {
+            // The decision must outlast a step back of the system clock, because the CONNECT may go unanswered.
+            earliestArrival = null;
+        }
+        return earliestArrival == null;
+    }
+
+    /** The broker has discarded the session, and the new one has no subscription yet. */
+    void startedClean() {
+        earliestArrival = runtime.now();
+        earliestRedelivery = earliestArrival;
+        hasRetainedCopies = false;
+    }
+
+    void connected(SubscribingConnection next, boolean v5) {
+        if (!v5) {
+            hasRetainedCopies = true;
+        }
+        connection = next;
+        hasProof = false;
+        lastProofNanos = runtime.loop().nanoTime();
+        pingSentAtNanos = null;
+        minWindow = Math.min(ASSUMED_WINDOW, source.receiveMaximum());
+        // Not at once, because a broker may answer while it is still loading the backlog of a resumed session.
+        runtime.loop().schedule(interval, () -> ping(next));
+    }
+
+    void disconnected() {
+        connection = null;
+    }
+
+    private void ping(SubscribingConnection pinged) {
+        if (pinged != connection) {
+            return;
+        }
+        Moment sentAt = runtime.now();
+        long sentAtNanos = runtime.loop().nanoTime();
+        pingSentAtNanos = sentAtNanos;
+        // An unacknowledged message from before the last proof can fill a window below the assumed size.
+        boolean storageIsStuck = intake.oldestSinceNanos()
+                .filter(since -> since - lastProofNanos <= 0)
+                .isPresent();
+        pinged.countInflight(inflight -> runtime.loop().execute(() -> {
+            if (pinged == connection) {
+                pingSentAtNanos = null;
+                roundTrip = Duration.ofNanos(runtime.loop().nanoTime() - sentAtNanos);
+                boolean windowHadRoom = inflight < minWindow && !storageIsStuck;
+                minWindow = Math.max(minWindow, inflight);
+                Duration delay = interval.dividedBy(RETRIES_PER_INTERVAL);
+                // After a longer gap, a wrong guess at the window could let messages of any age pass.
+                if (windowHadRoom && isProvenWithin(deadline)) {
+                    prove(sentAt, inflight);
+                    delay = Collections.max(List.of(delay, interval.minus(roundTrip)));
+                }
+                runtime.loop().schedule(delay, () -> ping(pinged));
+            }
+        }));
+    }
+
+    private void prove(Moment pingSentAt, int inflight) {
+        if (inflight == 0) {
+            earliestRedelivery = pingSentAt;
+        } else if (hasProof) {
+            // They have all arrived since the last proof. Before the first, some may be redeliveries themselves.
+            earliestRedelivery = earliestArrival;
+        }
+        earliestArrival = pingSentAt;
+        hasProof = true;
+        lastProofNanos = runtime.loop().nanoTime();
+        onProof.run();
+    }
+
+    /** Why the connection must be replaced; null if it may stay. Call it once a second. */
+    @Nullable
+    RemoteException check() {
+        if (connection == null) {
+            return null;
+        }
+        if (!isProvenWithin(deadline)) {
+            return new RemoteException(
+                    Reason.TIMEOUT, "timeout: the messages at " + source.displayName() + " may exceed the deadline");
+        }
+        // The keep-alive would notice a dead connection only when it is too late to resume the session.
+        Duration timeout = Collections.max(List.of(MIN_PING_TIMEOUT, deadline.dividedBy(5), roundTrip.multipliedBy(3)));
+        boolean overdue = pingSentAtNanos != null && runtime.loop().nanoTime() - pingSentAtNanos > timeout.toNanos();
+        if (overdue && !connection.isReceiving()) {
+            return RemoteException.keepAliveTimeout();
+        }
+        return null;
+    }
+
+    private boolean isProvenWithin(Duration period) {
+        Moment earliest = earliestArrival;
+        return earliest != null && !earliest.remainderOf(period, runtime.now()).isZero();
+    }
+}

@@ -1,0 +1,44 @@
+package dev.mqttdq.message;
+
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A point in time of one process, by both of its clocks. The monotonic clock stops while the machine is suspended, and
+ * the system clock can be set back. So an age is the larger of their two differences, and never too small.
+ *
+ * @param run identifies the process, because no clock proves how long a service was stopped
+ */
+public record Moment(int run, long monotonicMillis, long systemMillis) {
+
+    private static final String KEY_PREFIX = "since ";
+
+    public static Moment of(int run, long nanoTime, InstantSource systemClock) {
+        return new Moment(run, TimeUnit.NANOSECONDS.toMillis(nanoTime), systemClock.millis());
+    }
+
+    /** What is left at {@code now} of a period that began at this moment; zero if another process began it. */
+    public Duration remainderOf(Duration period, Moment now) {
+        if (run != now.run) {
+            return Duration.ZERO;
+        }
+        long age = Math.max(now.monotonicMillis - monotonicMillis, now.systemMillis - systemMillis);
+        return Duration.ofMillis(Math.max(0, period.toMillis() - age));
+    }
+
+    /** The form in which it is stored, as the key of a message. */
+    public String toKey() {
+        return KEY_PREFIX + run + " " + monotonicMillis + " " + systemMillis;
+    }
+
+    /** Reverses {@link #toKey}; null for any other key. */
+    public static @Nullable Moment ofKey(@Nullable String key) {
+        if (key == null || !key.startsWith(KEY_PREFIX)) {
+            return null;
+        }
+        String[] fields = key.substring(KEY_PREFIX.length()).split(" ", 3);
+        return new Moment(Integer.parseInt(fields[0]), Long.parseLong(fields[1]), Long.parseLong(fields[2]));
+    }
+}
