@@ -54,26 +54,35 @@ public final class CommandLine {
     /** Options that show that the user did not mean to start the service. */
     private static final Pattern COMMAND_OPTION = Pattern.compile("-h|--help|--version|--url(=.*)?");
 
-    private static final List<String> SUBCOMMANDS = List.of(
-            "check",
-            "route",
-            "import",
-            "hash",
-            "status",
-            "pause",
-            "resume",
-            "messages",
-            "queues",
-            "connections",
-            "disconnect",
-            "fleet",
-            "site",
-            "top",
-            "tail",
-            "verify",
-            "diagnostics",
-            "drain",
-            "migrate");
+    /** @param create loads the command's class only when it runs */
+    private record Subcommand(String name, Function<Terminal, Object> create) {}
+
+    /** In the order of the help. The launcher in packaging/ lists those that only call the service. */
+    private static final List<Subcommand> SUBCOMMANDS = List.of(
+            new Subcommand("check", terminal -> new CheckCommand(terminal)),
+            new Subcommand("route", terminal -> new RouteCommand(terminal)),
+            new Subcommand("import", terminal -> new ImportCommand(terminal)),
+            new Subcommand("hash", terminal -> new HashCommand(terminal)),
+            new Subcommand("status", terminal -> new StatusCommand(terminal)),
+            new Subcommand("pause", terminal -> new PauseCommand.Pause(terminal)),
+            new Subcommand("resume", terminal -> new PauseCommand.Resume(terminal)),
+            new Subcommand(
+                    "messages",
+                    terminal -> MessagesCommand.parser(terminal).addSubcommand(new ReplayCommand(terminal))),
+            new Subcommand(
+                    "queues",
+                    terminal -> new picocli.CommandLine(new QueuesCommand(terminal))
+                            .addSubcommand(new GroupCommand(terminal))),
+            new Subcommand("connections", terminal -> new ConnectionsCommand(terminal)),
+            new Subcommand("disconnect", terminal -> new DisconnectCommand(terminal)),
+            new Subcommand("fleet", terminal -> new FleetCommand(terminal)),
+            new Subcommand("site", terminal -> new SiteCommand(terminal)),
+            new Subcommand("top", terminal -> new TopCommand(terminal)),
+            new Subcommand("tail", terminal -> new TailCommand(terminal)),
+            new Subcommand("verify", terminal -> new VerifyCommand(terminal)),
+            new Subcommand("diagnostics", terminal -> new DiagnosticsCommand(terminal)),
+            new Subcommand("drain", terminal -> new DrainCommand(terminal)),
+            new Subcommand("migrate", terminal -> new MigrateCommand(terminal)));
 
     private static final int FILE_TYPE_MASK = 0xf000;
     private static final int FILE_TYPE_PIPE = 0x1000;
@@ -111,8 +120,8 @@ public final class CommandLine {
         return IntStream.range(0, arguments.size())
                 .filter(index -> !arguments.get(index).startsWith("-"))
                 .filter(index -> index == 0 || !arguments.get(index - 1).equals("--config"))
-                .filter(index -> SUBCOMMANDS.contains(arguments.get(index))
-                        || commandNames().contains(arguments.get(index)))
+                .filter(index ->
+                        !named(arguments.get(index)).isEmpty() || commandNames().contains(arguments.get(index)))
                 .findFirst()
                 .orElse(-1);
     }
@@ -163,8 +172,8 @@ public final class CommandLine {
             unwrapConfigOption(ordered);
         }
         // Inspecting all subcommands would take longer than running one.
-        boolean named = !ordered.isEmpty() && SUBCOMMANDS.contains(ordered.get(0));
-        return parser(named ? List.of(ordered.get(0)) : SUBCOMMANDS).execute(ordered.toArray(String[]::new));
+        List<Subcommand> named = ordered.isEmpty() ? List.of() : named(ordered.get(0));
+        return parser(named.isEmpty() ? SUBCOMMANDS : named).execute(ordered.toArray(String[]::new));
     }
 
     /** Lets a command's file be named as for the service. */
@@ -182,40 +191,19 @@ public final class CommandLine {
         }
     }
 
-    /** A switch loads only the class that is needed. */
-    private Object subcommand(String name) {
-        return switch (name) {
-            case "check" -> new CheckCommand(terminal);
-            case "route" -> new RouteCommand(terminal);
-            case "import" -> new ImportCommand(terminal);
-            case "hash" -> new HashCommand(terminal);
-            case "status" -> new StatusCommand(terminal);
-            case "pause" -> new PauseCommand.Pause(terminal);
-            case "resume" -> new PauseCommand.Resume(terminal);
-            case "messages" -> MessagesCommand.parser(terminal).addSubcommand(new ReplayCommand(terminal));
-            case "queues" ->
-                new picocli.CommandLine(new QueuesCommand(terminal)).addSubcommand(new GroupCommand(terminal));
-            case "connections" -> new ConnectionsCommand(terminal);
-            case "disconnect" -> new DisconnectCommand(terminal);
-            case "fleet" -> new FleetCommand(terminal);
-            case "site" -> new SiteCommand(terminal);
-            case "top" -> new TopCommand(terminal);
-            case "tail" -> new TailCommand(terminal);
-            case "verify" -> new VerifyCommand(terminal);
-            case "diagnostics" -> new DiagnosticsCommand(terminal);
-            case "drain" -> new DrainCommand(terminal);
-            case "migrate" -> new MigrateCommand(terminal);
-            default -> throw new IllegalArgumentException(name);
-        };
+    private static List<Subcommand> named(String name) {
+        return SUBCOMMANDS.stream()
+                .filter(command -> command.name().equals(name))
+                .toList();
     }
 
     private picocli.CommandLine parser() {
         return parser(SUBCOMMANDS);
     }
 
-    private picocli.CommandLine parser(List<String> subcommands) {
+    private picocli.CommandLine parser(List<Subcommand> subcommands) {
         picocli.CommandLine root = new picocli.CommandLine(this);
-        subcommands.forEach(name -> root.addSubcommand(subcommand(name)));
+        subcommands.forEach(command -> root.addSubcommand(command.create().apply(terminal)));
         return root
                 // A topic can start with "@" or "-".
                 .setExpandAtFiles(false)
