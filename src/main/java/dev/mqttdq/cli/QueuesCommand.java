@@ -4,12 +4,12 @@ import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
+import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueueGroups;
-import dev.mqttdq.response.queue.QueuePage;
 import dev.mqttdq.response.queue.QueueStats;
 import java.util.List;
 import java.util.Objects;
@@ -21,7 +21,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "queues", description = "Manage the message queues of a running service.")
@@ -46,23 +45,8 @@ final class QueuesCommand {
         this.terminal = terminal;
     }
 
-    /** The queues of all instances; none if queues are disabled. */
     static ArrayNode all(ServiceClient service, Terminal terminal) {
-        ArrayNode queues = JsonNodeFactory.instance.arrayNode();
-        boolean more = !service.get(ServiceClient.API + "/queues/config")
-                .path("enable")
-                .asString()
-                .equals("false");
-        String cursor = "";
-        while (more) {
-            QueuePage page =
-                    Responses.read(service.get(ServiceClient.API + "/queues?limit=1000" + cursor), QueuePage.class);
-            queues.addAll(page.data());
-            terminal.warnOfFailedNodes(page.meta().failedNodes());
-            more = page.meta().hasnext();
-            cursor = "&cursor=" + page.meta().cursor();
-        }
-        return queues;
+        return QueueList.read(service, terminal);
     }
 
     static QueueStats stats(JsonNode queue) {

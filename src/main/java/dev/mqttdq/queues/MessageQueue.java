@@ -153,16 +153,18 @@ final class MessageQueue implements RunningUnit, QueueOperations {
             outcomes = new OutcomeWriter(managed, store, context, loop, dispatcher);
         }
         deadLetters.reconfigure(deadLetterBytes(), settings.hasAutomaticDeadLetterLimit(), managed.compresses());
-        String former = settings.renamedFrom();
-        Set<String> names = new HashSet<>(Set.of(managed.name()));
-        if (former != null && context.registry().find(former).isEmpty()) {
-            names.add(former);
-        }
-        context.subscriptions().serve(this, names);
+        serveNames();
         withDispatcher(target -> {
             sent.setPriority(storage.priority());
             target.reconfigure(settings);
         });
+    }
+
+    /** Attaches the subscriptions to its name, and to each former name that no other queue has taken. */
+    void serveNames() {
+        Set<String> names = new HashSet<>(context.registry().servedFormerNames(managed.definition()));
+        names.add(managed.name());
+        context.subscriptions().serve(this, names);
     }
 
     private long deadLetterBytes() {
@@ -255,13 +257,18 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         }
         CompletableFuture<Long> stored = new CompletableFuture<>();
         try {
-            store.append(message, intake.keyOf(message), AppendListener.ofOffset(stored));
+            intake.appendOrFail(message, AppendListener.ofOffset(stored));
         } catch (KeyEvaluationException e) {
             throw new QueueRefusedException(
                     QueueRefusedException.Kind.BAD_REQUEST,
                     "key_expression yields no key for this message: " + e.getMessage());
         }
         return new StoredMessages.Place(0, StoredMessages.answer(stored));
+    }
+
+    @Override
+    public QueuedValues valuesFor(List<ApplicationMessage> messages) {
+        return intake.compare(messages);
     }
 
     private static Set<Long> offsets(List<Found> messages) {
@@ -460,7 +467,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return store;
     }
 
-    /** Stores it without a key, as a resend does. */
+    /** Stores it without a key. A last-value queue needs {@link #valuesFor} instead. */
     @Override
     public void appendImported(ApplicationMessage message, AppendListener listener) {
         store.append(message, listener);

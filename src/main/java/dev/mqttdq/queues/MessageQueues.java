@@ -23,13 +23,19 @@ public interface MessageQueues {
     /** The settings of the queue that has this name, or had it last, wherever it runs. */
     Optional<MessageQueueSettings> settingsOf(String name);
 
+    /** The former names of a queue under which it still serves subscriptions, the latest first. */
+    List<String> formerNames(String name);
+
+    /** The present name of the queue with this ID. */
+    Optional<String> nameOf(String id);
+
     QueueView create(MessageQueueSettings settings);
 
     /** Changes a queue. Its name, filter and type cannot change. */
     QueueView update(MessageQueueSettings settings);
 
     /**
-     * Renames a queue. Subscribers of the former name keep receiving its messages until another queue has that name.
+     * Renames a queue. Subscribers of a former name keep receiving its messages until another queue has that name.
      */
     QueueView rename(String name, String to);
 

@@ -131,6 +131,8 @@ final class QueueDefinitions {
 
     void rename(String name, String to) {
         registry.atomically(() -> apply(registry.rename(name, to)));
+        // Another queue may have lost a former name.
+        registry.all().forEach(this::apply);
         queues.reconcile();
     }
 

@@ -201,6 +201,11 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     protected boolean tidy() {
         renewChangedSessions();
+        // Deleting or renaming a queue can free the former name of another.
+        registry.all().stream()
+                .filter(queue -> queue.settings().renamedFrom() != null)
+                .flatMap(queue -> Stream.ofNullable(context.subscriptions().running(queue.name())))
+                .forEach(MessageQueue::serveNames);
         boolean stored = registry.store();
         boolean placed = false;
         try {
@@ -386,6 +391,19 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     public Optional<MessageQueueSettings> settingsOf(String name) {
         return context.settingsOf(name);
+    }
+
+    @Override
+    public List<String> formerNames(String name) {
+        return registry.find(name).map(registry::servedFormerNames).orElse(List.of());
+    }
+
+    @Override
+    public Optional<String> nameOf(String id) {
+        return registry.all().stream()
+                .filter(queue -> queue.id().equals(id))
+                .map(QueueDefinition::name)
+                .findFirst();
     }
 
     @Override

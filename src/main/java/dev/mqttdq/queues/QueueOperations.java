@@ -31,4 +31,7 @@ public interface QueueOperations extends QueueContents {
 
     /** Stores a message durably and returns its ID, or fails if the queue is full or finds no key. */
     Place send(ApplicationMessage message);
+
+    /** Looks up the keys of these messages. Only for a last-value queue, all of which it reads. */
+    QueuedValues valuesFor(List<ApplicationMessage> messages);
 }

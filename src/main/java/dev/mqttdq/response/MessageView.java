@@ -14,6 +14,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param id Absent in a tail
  * @param size Payload size in bytes
  * @param reason Why the message was dead-lettered
+ * @param detail More about a dead letter; why the remote refuses a queued message; or that a delivery is unconfirmed
  * @param deliveredAt When a kept message was delivered
  * @param state "waiting", "inflight", "dead" or "delivered"; absent in an export of one state
  */
@@ -38,7 +39,8 @@ public record MessageView(
         @Nullable Instant deliveredAt,
         @Nullable String state) {
 
-    public MessageView withState(String other) {
+    /** @param otherDetail replaces the detail, unless it is null */
+    public MessageView withState(String other, @Nullable String otherDetail) {
         return new MessageView(
                 id,
                 topic,
@@ -52,7 +54,7 @@ public record MessageView(
                 truncated,
                 redacted,
                 reason,
-                detail,
+                otherDetail == null ? detail : otherDetail,
                 attempts,
                 givenUpAt,
                 deliveredAt,

@@ -135,6 +135,10 @@ class ApiDocumentsTest {
         JsonNode description = JSON.readTree(Files.readString(DESCRIPTION));
         SCHEMAS.forEach((type, name) -> describe(type, (ObjectNode) description.at("/components/schemas/" + name)));
         QueueSchemas.describe(description.withObject("/components/schemas"));
+        ArrayNode reasons = description
+                .withArray("/components/schemas/BridgeDetail/properties/drop_by_reason/propertyNames/enum")
+                .removeAll();
+        DropReason.ofBridges().forEach(reason -> reasons.add(reason.label()));
         // A bridge that keeps no copies responds with this field alone.
         description.withArray("/components/schemas/Replay/required").removeAll().add("enabled");
         // Only a tail omits it, and its messages have a schema of their own.

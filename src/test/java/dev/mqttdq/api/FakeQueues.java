@@ -9,6 +9,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.queues.dispatch.ConsumerView;
 import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.registry.QueueDefinition;
@@ -273,6 +274,21 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
                 .limit(query.limit())
                 .map(group -> new QueueGroups.Group(group, 2, 4_500, 0))
                 .toList();
+    }
+
+    @Override
+    public QueuedValues valuesFor(List<ApplicationMessage> messages) {
+        throw new UnsupportedOperationException("only a running queue has keys");
+    }
+
+    @Override
+    public Optional<String> nameOf(String id) {
+        return Optional.empty();
+    }
+
+    @Override
+    public List<String> formerNames(String name) {
+        return List.of();
     }
 
     @Override

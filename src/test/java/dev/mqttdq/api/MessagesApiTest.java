@@ -213,7 +213,7 @@ class MessagesApiTest {
         assertThat(export.body().lines())
                 .hasSize(12_003)
                 .doesNotHaveDuplicates()
-                .allMatch(line -> line.endsWith("\"truncated\":false}"));
+                .allMatch(line -> line.contains("\"truncated\":false,\"site\":\"node-a\"") && line.endsWith("}"));
         assertThat(new Http(port).get(MESSAGES + "/export?topic=a/%2B").body().lines())
                 .hasSize(2);
         assertThat(new Http(port).get(MESSAGES + "/export?state=lost").statusCode())

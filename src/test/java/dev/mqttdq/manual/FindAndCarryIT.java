@@ -67,7 +67,7 @@ class FindAndCarryIT {
 
     @Test
     void everyReadingArrivesWithItsTime() throws Exception {
-        try (Subscriber receiver = Subscriber.to(cloud, "devices/#");
+        try (Subscriber receiver = Subscriber.to(cloud, "ship-7/devices/#");
                 Subscriber commands = Subscriber.to(local, "commands/#");
                 ServiceProcess site = startSite()) {
             publishReading();
@@ -86,13 +86,13 @@ class FindAndCarryIT {
 
             Map<Integer, Instant> exported = exportWhileReceiving(site);
             try (Publisher newer = Publisher.to(cloud)) {
-                newer.publish("devices/7/temp", bytes("{\"temp\":-1}"), 1, true, new MqttProperties());
+                newer.publish("ship-7/devices/7/temp", bytes("{\"temp\":-1}"), 1, true, new MqttProperties());
                 newer.awaitAcknowledged();
             }
             try (ServiceProcess shore = importWithAKill()) {
                 await().atMost(PATIENCE).until(() -> times(receiver).keySet().containsAll(exported.keySet()));
                 assertThat(times(receiver)).containsAllEntriesOf(exported);
-                try (Subscriber late = Subscriber.to(cloud, "devices/#")) {
+                try (Subscriber late = Subscriber.to(cloud, "ship-7/devices/#")) {
                     assertThat(late.awaitSize(1).arrivals().stream().filter(Arrival::retain))
                             .extracting(Arrival::text)
                             .containsExactly("{\"temp\":-1}");
@@ -111,11 +111,13 @@ class FindAndCarryIT {
 
     private ServiceProcess startSite() {
         ServiceProcess site = ServiceProcess.builder("carry-site", directory.resolve("site"))
+                .property("mqtt-dq.node-name", "ship-7")
                 .config("""
                         local.server = "%s"
                         remotes.cloud.server = "%s"
                         bridges.to-cloud {
                           remote = cloud, filter_topic = "devices/#", arrival_field = time
+                          remote_topic = "${node}/${topic}"
                           queue.keep_delivered = 1h, connect_on_demand = false
                         }
                         bridges.commands { source = cloud, remote = local, filter_topic = "commands/#" }

@@ -144,9 +144,10 @@ class GroupController {
         List<MessageView> forwarded = read(stored.deadLetterQueue(), filter, MAX_LISTED, request, warnings);
         List<MessageView> records =
                 read(stored.outcomeQueue(), filter, MAX_OUTCOME_RECORDS, withPayloads(request), warnings);
-        List<GroupView.Outcome> outcomes = OutcomeRecords.of(name, records, MessageJson.isRedactedFor(request)).stream()
-                .limit(MAX_LISTED)
-                .toList();
+        List<GroupView.Outcome> outcomes =
+                OutcomeRecords.of(name, queues::nameOf, records, MessageJson.isRedactedFor(request)).stream()
+                        .limit(MAX_LISTED)
+                        .toList();
         ClientList connections = clients.clientsOf(stored.group(), stored.device(), request);
         connections
                 .failedNodes()
@@ -221,7 +222,7 @@ class GroupController {
     private MessagePage page(String queue, TopicFilter filter, int size, String cursor, HttpServletRequest request) {
         if (routing.isHere(queue, request)) {
             Page page = queues.contents(queue).waiting().findByTopic(filter, size, Place.of(cursor));
-            return new MessagePage(views(page, false, request), Objects.toString(page.next(), null), null);
+            return new MessagePage(views(page, false, request), Objects.toString(page.next(), null), null, List.of());
         }
         String path = "/queue/" + encode(queue) + "/messages?topic=" + encode(filter.value()) + "&limit=" + size
                 + "&cursor=" + encode(cursor);

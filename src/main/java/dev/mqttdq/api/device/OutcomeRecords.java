@@ -7,9 +7,12 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -19,13 +22,24 @@ final class OutcomeRecords {
 
     private OutcomeRecords() {}
 
-    /** One outcome for each message of the queue, newest first. Several queues may share the records' queue. */
-    static List<Outcome> of(String queue, List<MessageView> records, boolean redacted) {
+    /**
+     * One outcome for each message of the queue, newest first. Several queues may share the records' queue.
+     *
+     * @param nameOfId the present name of the queue with an ID
+     */
+    static List<Outcome> of(
+            String queue, Function<String, Optional<String>> nameOfId, List<MessageView> records, boolean redacted) {
+        Map<String, Optional<String>> names = new HashMap<>();
         Map<String, Outcome> byMessage = new LinkedHashMap<>();
         for (MessageView record : records) {
             try {
                 JsonNode json = JsonMapper.shared().readTree(record.payload());
-                if (json.path("queue").asString("").equals(queue)) {
+                // A record has the name of its time, but its message ID starts with the queue's ID, which a rename
+                // keeps.
+                String queueId = json.path("message_id").asString("").split("-", 2)[0];
+                String owner = names.computeIfAbsent(queueId, nameOfId)
+                        .orElse(json.path("queue").asString(""));
+                if (owner.equals(queue)) {
                     // The shorter id repeats after the queue has moved or was created again.
                     byMessage.merge(
                             json.required("message_id").asString(),

@@ -1,8 +1,10 @@
 package dev.mqttdq.api.device;
 
 import dev.mqttdq.api.PluginApi;
+import dev.mqttdq.api.messages.Room;
 import dev.mqttdq.api.rest.Forwarding;
 import dev.mqttdq.api.security.AuditLog;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
@@ -11,7 +13,9 @@ import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueOperations;
+import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessages.Place;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
@@ -21,6 +25,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,13 +73,52 @@ class SendController {
         if (!filter.delivers(topic)) {
             throw invalid("topic: must match the queue's topic_filter, " + filter.value());
         }
-        Place id = queue.send(new ApplicationMessage(
-                topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties())));
+        ApplicationMessage message = new ApplicationMessage(
+                topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties()));
+        Place id;
+        if (hasLimit(queue.settings())) {
+            // Two requests must not claim the same room.
+            synchronized (queue) {
+                id = sendIfRoom(queue, message);
+            }
+        } else {
+            id = sendIfRoom(queue, message);
+        }
         request.setAttribute(AuditLog.WHAT, topic);
         log.info("Queue {}: message on topic {} sent by an operator", name, Printable.of(topic));
         return ResponseEntity.noContent()
                 .header(MessageView.ID_HEADER, id.toString())
                 .build();
+    }
+
+    private static boolean hasLimit(MessageQueueSettings queue) {
+        return LongStream.of(queue.maxMessages(), queue.maxMessageBytes(), queue.maxGroupMessages())
+                .anyMatch(limit -> limit < Long.MAX_VALUE);
+    }
+
+    private static Place sendIfRoom(QueueOperations queue, ApplicationMessage message) {
+        PartitionQueue partition = queue.partitionOf(message.topic());
+        // A queue that waits at its limit, or cannot store, refuses the message itself.
+        if (queue.settings().waitsWhenFull() || partition.snapshot().broken()) {
+            return queue.send(message);
+        }
+        String limit = new Room(partition).claim(message);
+        if (limit != null && !replacesValue(queue, message)) {
+            throw new ResponseStatusException(
+                    HttpStatus.CONFLICT,
+                    "The message was not stored: the queue would drop another, because " + limit
+                            + ". Wait for a consumer, delete messages, or raise the limit");
+        }
+        return queue.send(message);
+    }
+
+    private static boolean replacesValue(QueueOperations queue, ApplicationMessage message) {
+        if (!queue.settings().lastValue()) {
+            return false;
+        }
+        try (QueuedValues values = queue.valuesFor(List.of(message))) {
+            return values.hasKeyOf(message);
+        }
     }
 
     private static Body parse(byte[] json) {

@@ -19,17 +19,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.exc.JacksonIOException;
 import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads an export: one JSON object on each line, in UTF-8. Blank lines, CRLF, a byte order mark and unknown fields are
- * ignored. It holds one message in memory. Not thread-safe.
+ * ignored. Only the topic and the payload are required. It holds one message in memory. Not thread-safe.
  */
 final class ExportReader {
 
@@ -40,6 +42,8 @@ final class ExportReader {
     private static final int MAX_EXPANSION = 6;
 
     private static final int MAX_TOKENS = 500_000;
+
+    private static final String NOT_UTF_8 = "it is not UTF-8 text; save the file as UTF-8";
 
     /** As long as the longest key that the store adds to an imported message, with the ID of a batched stream. */
     private static final String LONGEST_KEY = Append.replayedKey(Long.MIN_VALUE) + " ".repeat(40);
@@ -69,16 +73,23 @@ final class ExportReader {
                             .streamReadConstraints(limits)
                             .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                             .build())
+                    .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .build();
         }
     }
 
     private final Format format;
     private final Lines lines;
+    private final Instant now;
     private long line;
+    private ExportOrigin origin = ExportOrigin.UNKNOWN;
 
-    /** @param firstLine the number of the input's first line in its file */
-    ExportReader(InputStream input, long firstLine, Format format) {
+    /**
+     * @param firstLine the number of the input's first line in its file
+     * @param now the arrival of a message without a time
+     */
+    ExportReader(InputStream input, long firstLine, Format format, Instant now) {
+        this.now = now;
         this.format = format;
         lines = new Lines(input);
         line = firstLine - 1;
@@ -87,6 +98,11 @@ final class ExportReader {
     /** The line of the last message. */
     long line() {
         return line;
+    }
+
+    /** Where the last message was exported. */
+    ExportOrigin origin() {
+        return origin;
     }
 
     /** The bytes that precede that line. */
@@ -101,6 +117,7 @@ final class ExportReader {
             line++;
             JsonNode object = parseLine();
             if (object != null) {
+                origin = ExportOrigin.of(object);
                 return message(object);
             }
         }
@@ -109,22 +126,49 @@ final class ExportReader {
 
     /** Null for a blank line. */
     private @Nullable JsonNode parseLine() throws IOException, InvalidLineException {
+        if (lines.startsWith(0x1f, 0x8b)) {
+            throw invalid("the file is compressed with gzip; give it a name that ends in .gz, or decompress it");
+        }
         try (JsonParser parser = format.json.createParser(lines)) {
             // The parser decodes any other encoding through a reader, but lines are split by bytes.
             if (parser.streamReadInputSource() instanceof Reader) {
-                throw invalid("it is not UTF-8 text");
+                throw invalid(NOT_UTF_8);
             }
-            return parser.nextToken() == null ? null : format.json.readTree(parser);
+            if (parser.nextToken() == JsonToken.START_ARRAY) {
+                throw invalid(
+                        "it is a JSON array, but an export has one object on each line; convert it with jq -c '.[]'");
+            }
+            if (!parser.hasCurrentToken()) {
+                return null;
+            }
+            JsonNode object = format.json.readTree(parser);
+            if (parser.nextToken() != null) {
+                throw invalid("it has more than one JSON value; end each object with a line feed");
+            }
+            return object;
         } catch (StreamConstraintsException e) {
             throw new InvalidLineException(line, tooLarge(), e);
         } catch (JacksonException e) {
             if (e instanceof JacksonIOException && lines.failure != null) {
                 throw lines.failure;
             }
-            // The parser's own message would quote the payload.
-            throw new InvalidLineException(
-                    line, "it is not one complete JSON object; the file is truncated, or is no export", e);
+            throw new InvalidLineException(line, cause(e), e);
         }
+    }
+
+    /** The parser's own message would quote the payload. */
+    private String cause(JacksonException failure) {
+        if (failure instanceof JacksonIOException
+                || String.valueOf(failure.getOriginalMessage()).startsWith("Invalid UTF-8")) {
+            return NOT_UTF_8;
+        }
+        if (!String.valueOf(failure.getOriginalMessage()).startsWith("Unexpected end-of-input")) {
+            return "it is not valid JSON; the line is damaged, or the file is no export";
+        }
+        if (lines.lineEnded) {
+            return "its JSON object does not end on this line; the line is cut off, or the JSON is indented, which jq -c undoes";
+        }
+        return "the file is truncated within this line";
     }
 
     private ApplicationMessage message(JsonNode object) throws InvalidLineException {
@@ -141,12 +185,18 @@ final class ExportReader {
         ApplicationMessage message = new ApplicationMessage(
                 topic,
                 payload(object),
-                Qos.of((int) number(object, "qos", 2)),
+                object.hasNonNull("qos") ? Qos.of((int) number(object, "qos", 2)) : Qos.AT_LEAST_ONCE,
                 false,
-                time(object),
+                object.hasNonNull("time") ? time(object) : now.toEpochMilli(),
                 properties(object.path("properties")));
         if (RecordSize.HEADER_BYTES + RecordSize.bound(message, LONGEST_KEY) > format.maxRecordBytes) {
             throw invalid(tooLarge());
+        }
+        int bytes = message.payload().length;
+        long size = object.hasNonNull("size") ? number(object, "size", Integer.MAX_VALUE) : bytes;
+        if (size != bytes) {
+            throw invalid("its payload has " + bytes + " bytes, but size is " + size
+                    + "; the file was changed. Remove size if that was intended");
         }
         return message;
     }
@@ -158,7 +208,7 @@ final class ExportReader {
     private long time(JsonNode object) throws InvalidLineException {
         String problem = "time must be a time from 1970 on, such as 2026-01-15T10:00:00Z";
         try {
-            Instant time = Instant.parse(string(object, "time"));
+            Instant time = Instant.parse(object.path("time").stringValue(""));
             if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
                 throw invalid(problem);
             }
@@ -169,7 +219,7 @@ final class ExportReader {
     }
 
     private byte[] payload(JsonNode object) throws InvalidLineException {
-        return switch (string(object, "encoding")) {
+        return switch (object.hasNonNull("encoding") ? object.path("encoding").asString("") : "text") {
             case "text" -> string(object, "payload").getBytes(StandardCharsets.UTF_8);
             case "base64" -> base64(object, "payload");
             default -> throw invalid("encoding must be text or base64");
@@ -262,6 +312,11 @@ final class ExportReader {
             lineEnded = false;
             lineStart = consumed;
             return fill();
+        }
+
+        /** Looks at the start of a line, as far as it is buffered. */
+        boolean startsWith(int first, int second) {
+            return limit - position >= 2 && buffer[position] == (byte) first && buffer[position + 1] == (byte) second;
         }
 
         private boolean fill() throws IOException {

@@ -1,14 +1,18 @@
 package dev.mqttdq.api.messages;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.mqttdq.api.rest.MessageJson;
 import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.response.MessagePage;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.Responses;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ContentDisposition;
 import org.springframework.http.HttpHeaders;
@@ -35,7 +39,18 @@ final class MessageExport {
         MessagePage read(@Nullable String cursor);
     }
 
-    void stream(String fileName, Pages pages, HttpServletRequest request, HttpServletResponse response)
+    /** A header line would break the programs that expect a message on each line, so each line has the origin. */
+    record Line(
+            @JsonUnwrapped MessageView message,
+            @JsonUnwrapped ExportOrigin origin) {}
+
+    /** @param origins by the topic of a message */
+    void stream(
+            String fileName,
+            Pages pages,
+            Function<String, ExportOrigin> origins,
+            HttpServletRequest request,
+            HttpServletResponse response)
             throws IOException {
         if (!slots.tryAcquire()) {
             throw new ResponseStatusException(
@@ -52,19 +67,21 @@ final class MessageExport {
             response.setHeader(
                     HttpHeaders.CONTENT_DISPOSITION,
                     ContentDisposition.attachment().filename(fileName).build().toString());
-            write(page, response.getOutputStream());
+            write(page, origins, response.getOutputStream());
             while (page.cursor() != null) {
                 page = next(fileName, pages, page.cursor());
-                write(page, response.getOutputStream());
+                write(page, origins, response.getOutputStream());
             }
         } finally {
             slots.release();
         }
     }
 
-    private static void write(MessagePage page, OutputStream out) throws IOException {
+    private static void write(MessagePage page, Function<String, ExportOrigin> origins, OutputStream out)
+            throws IOException {
         for (MessageView message : page.messages()) {
-            out.write(JsonMapper.shared().writeValueAsBytes(message));
+            String json = JsonMapper.shared().writeValueAsString(new Line(message, origins.apply(message.topic())));
+            out.write(Responses.escapeForTerminal(json).getBytes(StandardCharsets.UTF_8));
             out.write('\n');
         }
         out.flush();

@@ -1,7 +1,11 @@
 package dev.mqttdq.api.messages;
 
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.queues.QueueOperations;
+import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.response.messages.Imported;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionQueue;
@@ -19,6 +23,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.stereotype.Component;
 import org.springframework.web.server.ResponseStatusException;
@@ -30,8 +36,7 @@ import org.springframework.web.server.ResponseStatusException;
 @Component
 final class MessageImport {
 
-    /** A part is in memory as a whole. Its last line may exceed this, so that any storable message fits. */
-    private static final int MAX_PART_BYTES = 4 << 20;
+    private static final int MAX_ORIGINS = 10;
 
     private static final long TURN_SECONDS = 10;
 
@@ -46,10 +51,14 @@ final class MessageImport {
         this.clock = clock;
     }
 
-    private record Line(long number, ApplicationMessage message) {}
+    private record Line(long number, ApplicationMessage message, ExportOrigin origin) {}
 
-    /** @param firstLine the number of the part's first line in its file */
-    Imported run(InputStream part, long firstLine, QueueContents target, boolean dryRun)
+    /**
+     * @param firstLine the number of the part's first line in its file
+     * @param bridge null if the target is a message queue
+     */
+    Imported run(
+            InputStream part, long firstLine, QueueContents target, @Nullable BridgeSettings bridge, boolean dryRun)
             throws IOException, InterruptedException {
         if (!turn.tryAcquire(TURN_SECONDS, TimeUnit.SECONDS)) {
             throw new ResponseStatusException(
@@ -57,25 +66,37 @@ final class MessageImport {
         }
         try {
             List<Line> lines = read(part, firstLine);
-            return dryRun ? new Imported(lines.size(), 0, null, null) : store(lines, target);
+            if (dryRun) {
+                return new Imported(lines.size(), 0, 0, null, null, preview(lines, target, bridge));
+            }
+            if (target instanceof QueueOperations queue && queue.settings().lastValue()) {
+                try (QueuedValues values =
+                        queue.valuesFor(lines.stream().map(Line::message).toList())) {
+                    return store(lines, target, values);
+                }
+            }
+            return store(lines, target, null);
         } finally {
             turn.release();
         }
     }
 
     private List<Line> read(InputStream part, long firstLine) throws IOException {
-        ExportReader reader = new ExportReader(part, firstLine, format);
+        ExportReader reader =
+                new ExportReader(part, firstLine, format, Instant.ofEpochMilli(clock.originalTime(clock.millis())));
         List<Line> lines = new ArrayList<>();
         ResponseStatusException refusal = null;
         try {
             for (ApplicationMessage message = reader.next(); message != null; message = reader.next()) {
-                if (reader.bytesBeforeLine() > MAX_PART_BYTES) {
+                if (reader.bytesBeforeLine() > Imported.MAX_PART_BYTES) {
                     refusal = new ResponseStatusException(
                             HttpStatus.CONTENT_TOO_LARGE,
-                            "Send an export in parts of up to 4 MB, or use the command 'messages import'");
+                            "Send an export in parts of up to " + (Imported.MAX_PART_BYTES >> 20)
+                                    + " MB, or use the command 'messages import'");
                     break;
                 }
-                lines.add(new Line(reader.line(), message.withArrival(stampOf(message.arrivedAtMillis()))));
+                lines.add(new Line(
+                        reader.line(), message.withArrival(stampOf(message.arrivedAtMillis())), reader.origin()));
             }
         } catch (ExportReader.InvalidLineException e) {
             refusal = new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
@@ -95,16 +116,57 @@ final class MessageImport {
         return clock.originalTime(adjusted) == timeMillis ? adjusted : stamp;
     }
 
-    private Imported store(List<Line> lines, QueueContents target) {
+    private Imported.Preview preview(List<Line> lines, QueueContents target, @Nullable BridgeSettings bridge) {
+        List<String> origins = lines.stream()
+                .flatMap(line -> Stream.ofNullable(line.origin.describe()))
+                .distinct()
+                .limit(MAX_ORIGINS)
+                .toList();
+        List<Instant> times = lines.stream()
+                .map(line -> Instant.ofEpochMilli(clock.originalTime(line.message.arrivedAtMillis())))
+                .sorted()
+                .toList();
+        long expired = lines.stream()
+                .filter(line -> hasExpired(line.message, target.partitionOf(line.message.topic())))
+                .count();
+        List<String> otherTopics = lines.stream()
+                .flatMap(line -> Stream.ofNullable(topicChange(line, bridge)))
+                .toList();
+        return new Imported.Preview(
+                origins,
+                times.isEmpty() ? null : times.get(0),
+                times.isEmpty() ? null : times.get(times.size() - 1),
+                expired,
+                otherTopics.size(),
+                otherTopics.isEmpty() ? null : otherTopics.get(0));
+    }
+
+    /** Null unless this bridge would publish the message under another topic than the bridge that exported it. */
+    private static @Nullable String topicChange(Line line, @Nullable BridgeSettings bridge) {
+        String there = line.origin.remoteTopic();
+        String here = ExportOrigin.remoteTopic(bridge, line.message.topic());
+        if (bridge == null || there == null || there.equals(here)) {
+            return null;
+        }
+        return (here == null ? "no valid topic" : Printable.of(here)) + " instead of " + Printable.of(there);
+    }
+
+    /** @param values null unless the target is a last-value queue */
+    private Imported store(List<Line> lines, QueueContents target, @Nullable QueuedValues values) {
         Map<PartitionQueue, Room> rooms = new HashMap<>();
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         long imported = 0;
         long expired = 0;
+        long outdated = 0;
         for (Line line : lines) {
             ApplicationMessage message = line.message;
             PartitionQueue partition = target.partitionOf(message.topic());
             if (hasExpired(message, partition)) {
                 expired++;
+                continue;
+            }
+            if (values != null && values.hasNewer(message)) {
+                outdated++;
                 continue;
             }
             String problem = rooms.computeIfAbsent(partition, Room::new).claim(message);
@@ -115,15 +177,20 @@ final class MessageImport {
                 problem = rooms.computeIfAbsent(partition, Room::new).claim(message);
             }
             if (problem != null) {
-                return new Imported(imported, expired, line.number, problem);
+                return new Imported(imported, expired, outdated, line.number, problem, null);
             }
             CompletableFuture<Void> written = new CompletableFuture<>();
-            target.appendImported(message, AppendListener.of(written));
+            if (values == null) {
+                target.appendImported(message, AppendListener.of(written));
+            } else if (!values.appendUnlessOutdated(message, AppendListener.of(written))) {
+                outdated++;
+                continue;
+            }
             writes.add(written);
             imported++;
         }
         await(writes);
-        return new Imported(imported, expired, null, null);
+        return new Imported(imported, expired, outdated, null, null, null);
     }
 
     private boolean hasExpired(ApplicationMessage message, PartitionQueue partition) {

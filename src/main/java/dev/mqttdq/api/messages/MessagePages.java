@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Turns a search into the pages of a response.
  *
  * @param withStates whether each message names its state
+ * @param notes adds what the state alone does not say
  */
-record MessagePages(MessageSearch search, MessageJson json, boolean withStates) {
+record MessagePages(MessageSearch search, MessageJson json, boolean withStates, SearchNotes notes) {
 
     /** The most messages that are read for one page. */
     private static final int MAX_SCANNED = 50_000;
@@ -35,9 +36,10 @@ record MessagePages(MessageSearch search, MessageJson json, boolean withStates) 
         }
         Map<Source, Set<Long>> inflight = withStates ? inflight(matches) : Map.of();
         List<MessageView> views = matches.stream()
-                .map(match -> withStates ? view(match).withState(state(match, inflight)) : view(match))
+                .map(match ->
+                        withStates ? view(match).withState(state(match, inflight), notes.detail(match)) : view(match))
                 .toList();
-        return new MessagePage(views, search.cursor(), notice);
+        return new MessagePage(views, search.cursor(), notice, views.isEmpty() ? notes.hints(search) : List.of());
     }
 
     private static Map<Source, Set<Long>> inflight(List<Match> matches) {

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,8 @@ final class MessageSearch {
     private final List<Lane> lanes = new ArrayList<>();
     private final long bytesPerLane;
     private long scanned;
+    private Predicate<String> nearMiss = topic -> false;
+    private @Nullable String missedTopic;
 
     /** @param cursor of an earlier search in the same sources; null to begin */
     MessageSearch(List<Source> sources, Filter filter, @Nullable String cursor) {
@@ -113,6 +116,17 @@ final class MessageSearch {
         return found;
     }
 
+    /** Tests the topics that the filter does not match, until one passes. */
+    void watchFor(Predicate<String> test) {
+        nearMiss = test;
+    }
+
+    /** The first topic that has passed the test of {@link #watchFor}. */
+    @Nullable
+    String missedTopic() {
+        return missedTopic;
+    }
+
     /** The number of messages that were read so far. */
     long scanned() {
         return scanned;
@@ -145,6 +159,9 @@ final class MessageSearch {
             return false;
         }
         boolean topicMatches = filter.allTopics() || filter.topic.matches(message.topic());
+        if (!topicMatches && missedTopic == null && nearMiss.test(message.topic())) {
+            missedTopic = message.topic();
+        }
         return topicMatches && (textBytes.isEmpty() || latin1(message.payload()).contains(textBytes));
     }
 

@@ -2,12 +2,16 @@ package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.messages.MessageQuery.badRequest;
 
+import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.messages.Selection.Progress;
 import dev.mqttdq.api.rest.BridgeRouting;
 import dev.mqttdq.api.rest.MessageJson;
 import dev.mqttdq.api.rest.QueueRouting;
 import dev.mqttdq.bridge.BridgeOperations;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.replay.DeliveredMessages;
@@ -69,8 +73,9 @@ abstract class MessagesController {
                 MessageExport export,
                 MessageImport imports,
                 MessageClock clock,
-                BridgeRouting routing) {
-            super(bridges::contents, export, imports, clock);
+                BridgeRouting routing,
+                ConfigurationStates configurations) {
+            super(bridges::contents, export, imports, clock, configurations);
             this.routing = routing;
             this.bridges = bridges;
         }
@@ -84,6 +89,29 @@ abstract class MessagesController {
         @Nullable
         DeliveredMessages kept(String name) {
             return bridges.replays(name).map(Replays::delivered).orElse(null);
+        }
+
+        @Override
+        @Nullable
+        BridgeSettings bridge(String name) {
+            return configuration().bridges().get(name);
+        }
+
+        @Override
+        Function<String, ExportOrigin> origins(String name) {
+            return ExportOrigin.ofBridge(configuration(), name);
+        }
+
+        @Override
+        SearchNotes notes(String name, MessageQuery query) {
+            BridgeSettings settings = bridge(name);
+            BridgeSnapshot state = bridges.bridges().stream()
+                    .filter(one -> one.name().equals(name))
+                    .findFirst()
+                    .orElse(null);
+            return settings == null || state == null
+                    ? SearchNotes.none(query)
+                    : SearchNotes.ofBridge(query, settings, state);
         }
 
         @Override
@@ -110,8 +138,9 @@ abstract class MessagesController {
                 MessageExport export,
                 MessageImport imports,
                 MessageClock clock,
-                QueueRouting routing) {
-            super(queues::contents, export, imports, clock);
+                QueueRouting routing,
+                ConfigurationStates configurations) {
+            super(queues::contents, export, imports, clock, configurations);
             this.routing = routing;
             this.queues = queues;
         }
@@ -125,6 +154,24 @@ abstract class MessagesController {
         @Nullable
         DeliveredMessages kept(String name) {
             return null;
+        }
+
+        @Override
+        @Nullable
+        BridgeSettings bridge(String name) {
+            return null;
+        }
+
+        @Override
+        Function<String, ExportOrigin> origins(String name) {
+            return ExportOrigin.ofQueue(configuration(), name);
+        }
+
+        @Override
+        SearchNotes notes(String name, MessageQuery query) {
+            return queues.find(name)
+                    .map(queue -> SearchNotes.ofQueue(query, queue))
+                    .orElse(SearchNotes.none(query));
         }
 
         @Override
@@ -149,9 +196,15 @@ abstract class MessagesController {
     private final MessageExport export;
     private final MessageImport imports;
     private final MessageClock clock;
+    private final ConfigurationStates configurations;
 
     private MessagesController(
-            Function<String, QueueContents> contents, MessageExport export, MessageImport imports, MessageClock clock) {
+            Function<String, QueueContents> contents,
+            MessageExport export,
+            MessageImport imports,
+            MessageClock clock,
+            ConfigurationStates configurations) {
+        this.configurations = configurations;
         this.contents = contents;
         this.export = export;
         this.imports = imports;
@@ -166,6 +219,17 @@ abstract class MessagesController {
 
     abstract String nothingKeptNotice();
 
+    /** Null for a message queue. */
+    abstract @Nullable BridgeSettings bridge(String name);
+
+    abstract Function<String, ExportOrigin> origins(String name);
+
+    abstract SearchNotes notes(String name, MessageQuery query);
+
+    Configuration configuration() {
+        return configurations.current().configuration();
+    }
+
     /** Reads a path that begins with the name from the owner; null if that is this instance. */
     abstract @Nullable Function<String, JsonNode> owner(String name, HttpServletRequest request);
 
@@ -177,17 +241,20 @@ abstract class MessagesController {
             @RequestParam(defaultValue = "start") String payload,
             HttpServletRequest request) {
         Selection selection = select(name, query, request);
-        MessagePages pages = pages(selection, query, payload.equals("full"), request);
+        MessagePages pages = pages(name, selection, query, payload.equals("full"), request);
         String notice = query.states().contains(MessageState.DELIVERED) ? notice(name, selection) : null;
         return PluginApi.json(pages.next(Math.max(1, Math.min(limit, MAX_PAGE_SIZE)), notice));
     }
 
     private MessagePages pages(
-            Selection selection, MessageQuery query, boolean fullPayload, HttpServletRequest request) {
-        MessageJson json = new MessageJson(
-                clock, fullPayload ? Integer.MAX_VALUE : SHOWN_BYTES, MessageJson.isRedactedFor(request));
-        return new MessagePages(
-                selection.search(), json, !fullPayload || query.states().size() > 1);
+            String name, Selection selection, MessageQuery query, boolean fullPayload, HttpServletRequest request) {
+        boolean redacted = MessageJson.isRedactedFor(request);
+        MessageJson json =
+                fullPayload ? MessageJson.forExport(clock, redacted) : new MessageJson(clock, SHOWN_BYTES, redacted);
+        SearchNotes notes = fullPayload ? SearchNotes.none(query) : notes(name, query);
+        MessageSearch search = selection.search();
+        notes.prepare(search);
+        return new MessagePages(search, json, !fullPayload || query.states().size() > 1, notes);
     }
 
     /** Null if every message of the period that was delivered has a copy. */
@@ -233,13 +300,13 @@ abstract class MessagesController {
             // Bound to one store, so that a rebuild aborts the export instead of continuing in another.
             Selection selection = select(name, query, request);
             selection.snapshot();
-            MessagePages local = pages(selection, query, true, request);
+            MessagePages local = pages(name, selection, query, true, request);
             pages = cursor -> local.next(MAX_PAGE_SIZE, null);
         } else {
             pages = cursor -> Responses.read(owner.apply(pagePath(name, query, cursor)), MessagePage.class);
         }
         String fileName = name + "-" + query.stateName() + (tag.isEmpty() ? "" : "-" + tag) + ".ndjson";
-        export.stream(fileName, pages, request, response);
+        export.stream(fileName, pages, origins(name), request, response);
         if (query.snapshot() != null) {
             // Proves the end to a client that goes on to remove the messages, because a proxy can hide an abort.
             response.getOutputStream().write('\n');
@@ -277,10 +344,11 @@ abstract class MessagesController {
             throw new ResponseStatusException(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/x-ndjson");
         }
-        return PluginApi.json(imports.run(request.getInputStream(), firstLine, contents.apply(name), dryRun));
+        return PluginApi.json(
+                imports.run(request.getInputStream(), firstLine, contents.apply(name), bridge(name), dryRun));
     }
 
-    /** Adds dead letters to the end of the queue again. */
+    /** Adds dead letters to the end of the queue again, as far as that drops no other message. */
     @PostMapping("/resend")
     ResponseEntity<Resent> resend(
             @PathVariable String name,
@@ -290,14 +358,20 @@ abstract class MessagesController {
             HttpServletRequest request) {
         QueueContents messages = contents.apply(name);
         requireOneSelector(id, query);
+        Resending resending = new Resending(messages);
         Progress resent;
         if (id == null) {
-            resent = select(name, query.ofDeadLetters(), request).forEach(messages::resend, maxScanned);
+            resent = select(name, query.ofDeadLetters(), request).forEach(resending::resend, maxScanned);
         } else {
-            resent = forIds(messages.deadLetters().messages(), id, messages::resend);
+            resent = forIds(messages.deadLetters().messages(), id, resending::resend);
+        }
+        Resent result = resending.result(resent);
+        boolean isWholeSelection = query.cursor() == null && result.cursor() == null;
+        if (isWholeSelection && result.resent() == 0 && result.refused() > 0) {
+            throw new ResponseStatusException(HttpStatus.CONFLICT, "Nothing was resent: " + result.problem());
         }
         log.info("{}: {} dead letters resent by an operator", name, resent.count());
-        return PluginApi.json(new Resent(resent.count(), resent.cursor()));
+        return PluginApi.json(result);
     }
 
     /** @param exported whether the client has saved an export of the snapshot */

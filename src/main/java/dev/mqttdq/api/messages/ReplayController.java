@@ -2,6 +2,7 @@ package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.messages.MessageQuery.badRequest;
 
+import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.BridgeRouting;
 import dev.mqttdq.api.rest.MessageJson;
@@ -24,6 +25,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -71,8 +73,15 @@ class ReplayController {
     private final BridgeRouting routing;
     private final MessageExport export;
     private final MessageClock clock;
+    private final ConfigurationStates configurations;
 
-    ReplayController(BridgeOperations bridges, BridgeRouting routing, MessageExport export, MessageClock clock) {
+    ReplayController(
+            BridgeOperations bridges,
+            BridgeRouting routing,
+            MessageExport export,
+            MessageClock clock,
+            ConfigurationStates configurations) {
+        this.configurations = configurations;
         this.bridges = bridges;
         this.routing = routing;
         this.export = export;
@@ -176,7 +185,12 @@ class ReplayController {
                     routing.read(bridge, path + (cursor == null ? "" : "&cursor=" + encode(cursor)), request),
                     MessagePage.class);
         }
-        export.stream(bridge + "-delivered.ndjson", pages, request, response);
+        export.stream(
+                bridge + "-delivered.ndjson",
+                pages,
+                ExportOrigin.ofBridge(configurations.current().configuration(), bridge),
+                request,
+                response);
     }
 
     private static String encode(@Nullable String text) {
@@ -186,11 +200,12 @@ class ReplayController {
     private MessagePage page(Replays replays, ReplayRange range, @Nullable String cursor, HttpServletRequest request) {
         DeliveredMessages.Span span = span(replays, range, cursor);
         DeliveredMessages.Page page = StoredMessages.answer(replays.read(range, span));
-        MessageJson json = new MessageJson(clock, Integer.MAX_VALUE, MessageJson.isRedactedFor(request));
+        MessageJson json = MessageJson.forExport(clock, MessageJson.isRedactedFor(request));
         return new MessagePage(
                 page.entries().stream().map(json::kept).toList(),
                 page.next() == null ? null : page.next() + "-" + span.end(),
-                null);
+                null,
+                List.of());
     }
 
     private static DeliveredMessages.Span span(Replays replays, ReplayRange range, @Nullable String cursor) {

@@ -14,8 +14,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What an import can add to a partition without making it drop a message. Belongs to one request. */
-final class Room {
+/** What an operator can add to a partition without making it drop a message. Belongs to one request. */
+public final class Room {
 
     /** An upper bound of the key that a bridge adds. */
     private static final int KEY_BYTES = 128;
@@ -30,8 +30,8 @@ final class Room {
     private long recordBytes;
     private long fileBytes;
 
-    /** No imported message may be on its way to the partition. */
-    Room(PartitionQueue partition) {
+    /** No message of the request may be on its way to the partition. */
+    public Room(PartitionQueue partition) {
         this.partition = partition;
         settings = partition.settings();
         PartitionSnapshot now = partition.snapshot();
@@ -43,10 +43,11 @@ final class Room {
     }
 
     /** Reserves room for a message. Returns null, or else the limit that it would exceed. */
-    @Nullable
-    String claim(ApplicationMessage message) {
-        if (failure != null) {
-            return failure;
+    public @Nullable String claim(ApplicationMessage message) {
+        // A full group must not use up the room of the others.
+        String problem = failure != null ? failure : claimInGroup(message);
+        if (problem != null) {
+            return problem;
         }
         long bytes = RecordSize.HEADER_BYTES + RecordSize.bound(message, null);
         messages--;
@@ -61,6 +62,10 @@ final class Room {
         if (fileBytes < 0) {
             return "a partition is close to its size limit (queue.max_total_bytes)";
         }
+        return null;
+    }
+
+    private @Nullable String claimInGroup(ApplicationMessage message) {
         if (settings.groupLevels() == 0 || settings.limits().maxGroupMessages() == Long.MAX_VALUE) {
             return null;
         }

@@ -23,7 +23,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON form of a message, as the caller's payload rights allow. */
-public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
+public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted, boolean export) {
+
+    /** For a list, with the start of each payload. */
+    public MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
+        this(clock, maxPayloadBytes, redacted, false);
+    }
+
+    public static MessageJson forExport(MessageClock clock, boolean redacted) {
+        return new MessageJson(clock, Integer.MAX_VALUE, redacted, true);
+    }
 
     public static boolean isRedactedFor(HttpServletRequest request) {
         return SecurityConfiguration.isViewer(request) && !request.isUserInRole(SecurityConfiguration.PAYLOADS);
@@ -74,6 +83,9 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
         boolean truncated = message.payload().length > limit;
         byte[] shown = truncated ? Arrays.copyOf(message.payload(), limit) : message.payload();
         String text = text(shown, truncated);
+        if (export && text != null && text.chars().anyMatch(MessageJson::needsLongEscape)) {
+            text = null;
+        }
         return new MessageView(
                 id,
                 message.topic(),
@@ -94,12 +106,15 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
                 null);
     }
 
+    /** JSON takes six bytes for each of these, which could make a line too long to import. */
+    private static boolean needsLongEscape(int character) {
+        return Character.isISOControl(character) && character != '\t' && character != '\n' && character != '\r';
+    }
+
     /** An export has the time that a remote would get. A list has that of the present clock, as a search takes it. */
     private Instant arrival(ApplicationMessage message) {
         long stamp = message.arrivedAtMillis();
-        return maxPayloadBytes == Integer.MAX_VALUE
-                ? Instant.ofEpochMilli(clock.originalTime(stamp))
-                : clock.toWallTime(stamp);
+        return export ? Instant.ofEpochMilli(clock.originalTime(stamp)) : clock.toWallTime(stamp);
     }
 
     /** User properties and correlation data are application data, like the payload. */

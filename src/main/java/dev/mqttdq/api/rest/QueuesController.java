@@ -81,6 +81,7 @@ class QueuesController {
     private static final String CONFIG = "/queues/config";
     private static final String CONFIG_TOO = "/message_queues/config";
 
+    private static final String FORMER_NAMES = "former_names";
     private static final int DEFAULT_LIMIT = 100;
 
     /** Keeps the headers within the web server's 8 KB. */
@@ -145,6 +146,11 @@ class QueuesController {
         if (!fromPeer) {
             warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
         }
+        queues.settingsOf(settings.name())
+                .filter(renamed -> !renamed.name().equals(settings.name()))
+                .ifPresent(renamed -> warnings.add(
+                        "subscriptions and ACL rules with $queue/%s now mean this queue, and no longer %s, which had that name"
+                                .formatted(settings.name(), renamed.name())));
         String former = settings.renamedFrom();
         if (!fromPeer && former != null && routing.exists(former, request)) {
             throw new QueueRefusedException(
@@ -410,6 +416,8 @@ class QueuesController {
             if (JSON.readValue(bytes, Object.class) instanceof Map<?, ?> map) {
                 Map<String, Object> body = new LinkedHashMap<>();
                 map.forEach((key, value) -> body.put(String.valueOf(key), value));
+                // A client may send back the queue that it has read.
+                body.remove(FORMER_NAMES);
                 return body;
             }
         } catch (JacksonException e) {
@@ -461,6 +469,10 @@ class QueuesController {
                 EffectiveConfiguration.queue(settings, declared ? configuration.variables() : Map.of());
         EmqxQueueFields.addLimitAliases(tree);
         tree.put("declared", declared);
+        List<String> formerNames = queues.formerNames(settings.name());
+        if (!formerNames.isEmpty()) {
+            tree.put(FORMER_NAMES, formerNames);
+        }
         if (configuration.cluster().enabled()
                 || (configuration.engine().isShared() && routing.hasOwner(settings.name()))) {
             tree.put("node", configuration.nodeName());

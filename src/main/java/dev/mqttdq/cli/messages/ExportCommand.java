@@ -47,6 +47,7 @@ final class ExportCommand implements Runnable {
     boolean remove;
 
     private long exported;
+    private long removed;
 
     ExportCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -126,16 +127,11 @@ final class ExportCommand implements Runnable {
     private void remove(ServiceClient service, String query) {
         String path = selection.path(service) + query + "&exported=true" + MessageSelection.STEP;
         Progress progress = new Progress(terminal, "Removing");
-        long removed = 0;
-        String cursor = null;
         try {
-            do {
-                Deleted step = Responses.read(
-                        service.send("DELETE", path + MessageSelection.cursor(cursor), null), Deleted.class);
-                removed += step.deleted();
-                cursor = step.cursor();
+            MessageSelection.inSteps(cursor -> service.send("DELETE", path + cursor, null), step -> {
+                removed += Responses.read(step, Deleted.class).deleted();
                 progress.report(removed);
-            } while (cursor != null);
+            });
         } catch (CommandFailure e) {
             throw new CommandFailure(
                     e.exitCode(),

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipException;
 
 /** The file of an export. It is compressed with gzip if its name ends in {@code .gz}. */
 final class ExportFile {
@@ -68,13 +69,46 @@ final class ExportFile {
     }
 
     static InputStream read(Path file) throws IOException {
-        InputStream raw = new FileInputStream(file.toFile());
+        FileInputStream raw = new FileInputStream(file.toFile());
         try {
-            return new BufferedInputStream(
-                    isCompressed(file) ? new GZIPInputStream(raw, BUFFER_BYTES) : raw, BUFFER_BYTES);
+            return new BufferedInputStream(isCompressed(file) ? new WholeGzipStream(raw) : raw, BUFFER_BYTES);
         } catch (IOException e) {
             raw.close();
             throw e;
+        }
+    }
+
+    /** Joined files are valid gzip, but {@link GZIPInputStream} ends silently at a later part with a damaged header. */
+    private static final class WholeGzipStream extends GZIPInputStream {
+        private static final int TRAILER_BYTES = 8;
+
+        private final FileChannel file;
+
+        /** The position in the file of the end of the inflater's input. */
+        private long filledTo;
+
+        WholeGzipStream(FileInputStream raw) throws IOException {
+            super(raw, BUFFER_BYTES);
+            file = raw.getChannel();
+        }
+
+        @Override
+        protected void fill() throws IOException {
+            super.fill();
+            filledTo = file.position();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int count = super.read(target, offset, length);
+            if (count < 0) {
+                long unread = file.size() - (filledTo - inf.getRemaining() + TRAILER_BYTES);
+                if (unread > 0) {
+                    throw new IOException(
+                            "its last " + unread + " bytes are not gzip data, so a joined part is damaged");
+                }
+            }
+            return count;
         }
     }
 
@@ -92,6 +126,9 @@ final class ExportFile {
         }
         if (failure instanceof AccessDeniedException) {
             return "permission denied for " + failure.getMessage();
+        }
+        if (failure instanceof ZipException && "Not in GZIP format".equals(failure.getMessage())) {
+            return "its name ends in .gz, but it is not compressed with gzip; rename it";
         }
         return Objects.toString(failure.getMessage(), "unexpected end of the data");
     }

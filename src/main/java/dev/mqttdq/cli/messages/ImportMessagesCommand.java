@@ -2,6 +2,7 @@ package dev.mqttdq.cli.messages;
 
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
+import dev.mqttdq.cli.support.Confirmation;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
@@ -11,8 +12,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,7 +29,7 @@ import picocli.CommandLine.Parameters;
 final class ImportMessagesCommand implements Callable<Integer> {
 
     /** Live messages wait while a part is written, and an interruption duplicates up to one part. */
-    private static final int PART_BYTES = 1 << 20;
+    private static final int PART_BYTES = Imported.MAX_PART_BYTES / 4;
 
     private final Terminal terminal;
 
@@ -39,9 +45,16 @@ final class ImportMessagesCommand implements Callable<Integer> {
     @Option(names = "--from-line", paramLabel = "N", description = "Continue an import that has stopped.")
     long fromLine = 1;
 
+    @Option(names = "--yes", description = "Do not ask on a terminal if the remote topics would change.")
+    boolean yes;
+
     private long messages;
     private long imported;
     private long expired;
+    private long outdated;
+    private long otherTopics;
+    private @Nullable String topicExample;
+    private final Set<String> origins = new TreeSet<>();
 
     /** The first line that is not known to be stored. A shutdown hook reads it. */
     private volatile long nextLine;
@@ -62,12 +75,17 @@ final class ImportMessagesCommand implements Callable<Integer> {
         ServiceClient service = address.client(terminal);
         String path = target.path(service) + "/messages/import?first_line=";
         check(service, path);
+        if (messages == 0) {
+            String place = fromLine > 1 ? " from line " + fromLine + " on" : "";
+            throw new CommandFailure(ExitCode.INVALID, file + " has no messages" + place + ". Nothing was imported.");
+        }
+        warnOfOtherTopics();
         store(service, path);
         terminal.out().println("Imported " + imported + " of " + messages + " messages.");
-        if (imported + expired != messages) {
+        if (imported + expired + outdated != messages) {
             throw new CommandFailure(ExitCode.INVALID, file + " has changed during the import.");
         }
-        if (expired > 0) {
+        if (expired + outdated > 0) {
             terminal.err().println(skipped());
             return ExitCode.REMAINS;
         }
@@ -80,12 +98,32 @@ final class ImportMessagesCommand implements Callable<Integer> {
             // Finds a wrong name or account even if the file is empty.
             service.upload(path + "1&dry_run=true", new byte[0]);
             forEachPart(part -> {
-                messages += send(service, path + part.firstLine() + "&dry_run=true", part)
-                        .imported();
+                Imported checked = send(service, path + part.firstLine() + "&dry_run=true", part);
+                messages += checked.imported();
+                Imported.Preview preview = checked.preview();
+                if (preview != null && preview.otherTopics() > 0) {
+                    otherTopics += preview.otherTopics();
+                    topicExample = topicExample == null ? preview.topicExample() : topicExample;
+                    origins.addAll(preview.origins());
+                }
                 progress.report(messages);
             });
         } catch (CommandFailure e) {
             throw new CommandFailure(e.exitCode(), e.getMessage() + "\nNothing was imported.", e);
+        }
+    }
+
+    private void warnOfOtherTopics() {
+        if (otherTopics == 0) {
+            return;
+        }
+        String origin = origins.isEmpty() ? "their own bridge" : String.join(", ", origins);
+        terminal.err()
+                .println(Terminal.printable("warning: " + target.name() + " would publish " + otherTopics + " of "
+                        + messages + " messages under other topics than " + origin + ": " + topicExample
+                        + ". Check its remote_topic and strip_prefix."));
+        if (!yes && Confirmation.isPossible(terminal)) {
+            Confirmation.require(terminal, "Import them anyway?");
         }
     }
 
@@ -104,6 +142,7 @@ final class ImportMessagesCommand implements Callable<Integer> {
                 Imported result = send(service, path + part.firstLine(), part);
                 imported += result.imported();
                 expired += result.expired();
+                outdated += result.outdated();
                 if (result.nextLine() != null) {
                     nextLine = result.nextLine();
                     throw new CommandFailure(
@@ -114,8 +153,8 @@ final class ImportMessagesCommand implements Callable<Integer> {
                 }
             });
         } catch (CommandFailure e) {
-            String result =
-                    "\nImported " + imported + " of " + messages + " messages. " + (expired > 0 ? skipped() + " " : "");
+            String result = "\nImported " + imported + " of " + messages + " messages. "
+                    + (expired + outdated > 0 ? skipped() + " " : "");
             throw new CommandFailure(e.exitCode(), e.getMessage() + result + continuation(), e);
         } finally {
             Runtime.getRuntime().removeShutdownHook(onSignal);
@@ -127,7 +166,15 @@ final class ImportMessagesCommand implements Callable<Integer> {
     }
 
     private String skipped() {
-        return "Skipped " + expired + " that have expired, or are older than queue.max_age or data_retention_period.";
+        List<String> sentences = new ArrayList<>();
+        if (expired > 0) {
+            sentences.add("Skipped " + expired
+                    + " that have expired, or are older than queue.max_age or data_retention_period.");
+        }
+        if (outdated > 0) {
+            sentences.add("Skipped " + outdated + " whose key has a newer value in the queue.");
+        }
+        return String.join(" ", sentences);
     }
 
     private static Imported send(ServiceClient service, String path, FileParts.Part part) {

@@ -9,10 +9,15 @@ import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Prints the result of a search. Rows appear as they are found, because a search can take long. Not thread-safe. */
 final class MessagePrinter {
@@ -20,6 +25,7 @@ final class MessagePrinter {
     private static final int MAX_LIMIT = 10_000;
     private static final int PAGE_SIZE = 1_000;
     private static final int SHOWN_CHARACTERS = 60;
+    private static final String STORED_IN = "stored_in";
 
     enum Columns {
         LIST,
@@ -48,6 +54,11 @@ final class MessagePrinter {
     /** Only grows, so that later rows stay aligned where they can. Empty until the header is printed. */
     private int[] widths = {};
 
+    private final List<JsonNode> shown = new ArrayList<>();
+    private final Set<String> notices = new LinkedHashSet<>();
+    private final Set<String> hints = new LinkedHashSet<>();
+    private long found;
+
     MessagePrinter(Terminal terminal, MessagesCommand.Output output, Columns columns) {
         if (output.limit < 1 || output.limit > MAX_LIMIT) {
             throw new CommandFailure(ExitCode.USAGE, "--limit must be 1 to 10000. Use 'messages export' for more.");
@@ -57,27 +68,43 @@ final class MessagePrinter {
         this.columns = columns;
     }
 
-    void print(MessageSelection selection, String query) {
-        ServiceClient service = selection.address.client(terminal);
-        String path = selection.path(service) + query + "&limit=" + Math.min(PAGE_SIZE, output.limit + 1);
-        List<JsonNode> shown = new ArrayList<>();
-        long found = 0;
+    /**
+     * Adds the messages of one bridge or queue, up to the limit.
+     *
+     * @param label names it among several; null if it is the only one
+     */
+    void search(ServiceClient service, String query, @Nullable String label) {
+        String path = query + "&limit=" + Math.min(PAGE_SIZE, output.limit + 1);
+        String prefix = label == null ? "" : label + ": ";
         String cursor = null;
-        JsonNode page;
-        do {
-            page = service.get(path + MessageSelection.cursor(cursor));
+        while (found <= output.limit) {
+            JsonNode page = service.get(path + MessageSelection.cursor(cursor));
             List<JsonNode> messages = page.path("messages")
                     .valueStream()
                     .limit(output.limit - found)
                     .toList();
             found += page.path("messages").size();
+            if (label != null) {
+                messages.forEach(message -> ((ObjectNode) message).put(STORED_IN, label));
+            }
             if (output.json) {
                 shown.addAll(messages);
             } else if (!messages.isEmpty()) {
                 printRows(messages);
             }
+            page.path("hints").forEach(hint -> hints.add(prefix + hint.asString()));
+            if (page.has("notice")) {
+                notices.add(prefix + page.path("notice").asString());
+            }
             cursor = page.path("cursor").stringValue(null);
-        } while (cursor != null && found <= output.limit);
+            if (cursor == null) {
+                return;
+            }
+        }
+    }
+
+    /** Ends the output, and says what the searches could not find. */
+    void finish() {
         if (output.json) {
             shown.stream().findFirst().map(MessagePrinter::read).ifPresent(terminal::warnIfRedacted);
             terminal.out()
@@ -88,18 +115,22 @@ final class MessagePrinter {
         if (found > output.limit) {
             terminal.err().println("More messages match. Raise --limit, or use 'messages export'.");
         }
-        if (page.has("notice")) {
-            terminal.err().println(page.path("notice").asString());
+        if (found == 0 && columns == Columns.FIND) {
+            terminal.err().println("No stored message matches.");
+            hints.forEach(hint -> terminal.err().println(Terminal.printable(hint)));
         }
+        notices.forEach(terminal.err()::println);
     }
 
     private void printRows(List<JsonNode> messages) {
         List<List<String>> rows = new ArrayList<>();
         if (widths.length == 0) {
-            rows.add(columns.header());
-            widths = new int[columns.header().size()];
+            boolean named = !messages.isEmpty() && messages.get(0).has(STORED_IN);
+            rows.add(withFirst(named ? "NAME" : null, columns.header()));
+            widths = new int[rows.get(0).size()];
         }
-        messages.forEach(message -> rows.add(columns.row(read(message))));
+        messages.forEach(
+                message -> rows.add(withFirst(message.path(STORED_IN).stringValue(null), columns.row(read(message)))));
         for (List<String> row : rows) {
             IntStream.range(0, widths.length)
                     .forEach(column -> widths[column] =
@@ -115,16 +146,23 @@ final class MessagePrinter {
         }
     }
 
+    private static List<String> withFirst(@Nullable String cell, List<String> row) {
+        return Stream.concat(Stream.ofNullable(cell), row.stream()).toList();
+    }
+
     private static MessageView read(JsonNode message) {
         return Responses.read(message, MessageView.class);
     }
 
-    /** The time of the delivery, or the reason of a dead letter. */
+    /** The time of the delivery, or why the message is not delivered. */
     private static Object detail(MessageView message) {
         if (message.deliveredAt() != null) {
-            return message.deliveredAt();
+            return message.deliveredAt() + (message.detail() == null ? "" : " (" + message.detail() + ")");
         }
-        return message.reason() == null ? Formats.NONE : message.reason();
+        if (message.reason() != null) {
+            return message.reason();
+        }
+        return message.detail() == null ? Formats.NONE : message.detail();
     }
 
     private static String preview(MessageView message) {

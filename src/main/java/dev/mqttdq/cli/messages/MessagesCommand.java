@@ -12,10 +12,8 @@ import dev.mqttdq.response.Deleted;
 import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.messages.Counted;
-import dev.mqttdq.response.messages.Resent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,9 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
         description = "Find, export, import, send, delete, resend or replay a running service's messages.")
 public final class MessagesCommand {
 
-    /** The IDs of one page must fit into a request line. */
-    private static final int PAGE_SIZE = 200;
-
     private final Terminal terminal;
 
     private MessagesCommand(Terminal terminal) {
@@ -42,6 +37,8 @@ public final class MessagesCommand {
     /** The command with its subcommands. */
     public static CommandLine parser(Terminal terminal) {
         return new CommandLine(new MessagesCommand(terminal))
+                .addSubcommand(new FindCommand(terminal))
+                .addSubcommand(new ResendCommand(terminal))
                 .addSubcommand(new ExportCommand(terminal))
                 .addSubcommand(new ImportMessagesCommand(terminal));
     }
@@ -66,52 +63,10 @@ public final class MessagesCommand {
             throw new CommandFailure(ExitCode.USAGE, "Specify either --dead or --delivered. 'messages find' has both.");
         }
         String state = delivered ? "&state=delivered" : MessageSelection.state(dead);
-        new MessagePrinter(terminal, output, MessagePrinter.Columns.LIST)
-                .print(selection, range.query(selection.filter()) + state);
-    }
-
-    @Command(name = "find", description = "Search the backlog, the dead letters and the kept messages, oldest first.")
-    void find(
-            @Mixin MessageSelection selection,
-            @Mixin TimeRange range,
-            @Option(names = "--contains", paramLabel = "TEXT", description = "The payload contains this text.")
-                    @Nullable
-                    String text,
-            @Mixin Output output) {
-        String contains = text == null ? "" : "&contains=" + ServiceClient.encode(text);
-        new MessagePrinter(terminal, output, MessagePrinter.Columns.FIND)
-                .print(selection, range.query(selection.filter()) + "&state=all" + contains);
-    }
-
-    @Command(name = "resend", description = "Move dead letters to the end of the queue.")
-    void resend(
-            @Mixin MessageSelection selection,
-            @Option(names = "--id", paramLabel = "ID", description = "Resend only this message; can be repeated.")
-                    @Nullable
-                    List<String> ids) {
         ServiceClient service = selection.address.client(terminal);
-        String path = selection.path(service) + "/resend";
-        long resent = 0;
-        if (ids != null) {
-            for (int start = 0; start < ids.size(); start += PAGE_SIZE) {
-                resent += Responses.read(service.post(path + "?" + idPage(ids, start), ""), Resent.class)
-                        .resent();
-            }
-            terminal.out().println("Resent " + resent + " of " + ids.size() + " messages.");
-            return;
-        }
-        // The snapshot keeps a later request from resending the messages that have failed again.
-        Counted counted = selection.count(service, selection.query(true));
-        path += selection.query(true) + "&snapshot=" + counted.snapshot() + MessageSelection.STEP;
-        Progress progress = new Progress(terminal, "Resending");
-        String cursor = null;
-        do {
-            Resent step = Responses.read(service.post(path + MessageSelection.cursor(cursor), ""), Resent.class);
-            resent += step.resent();
-            cursor = step.cursor();
-            progress.report(resent);
-        } while (cursor != null);
-        terminal.out().println("Resent " + resent + " of " + counted.count() + " messages.");
+        MessagePrinter printer = new MessagePrinter(terminal, output, MessagePrinter.Columns.LIST);
+        printer.search(service, selection.path(service) + range.query(selection.filter()) + state, null);
+        printer.finish();
     }
 
     @Command(name = "delete", description = "Delete queued messages or dead letters.")
@@ -135,9 +90,7 @@ public final class MessagesCommand {
             if (asks) {
                 confirmSharedIds(service, path, ids, dead);
             }
-            for (int start = 0; start < ids.size(); start += PAGE_SIZE) {
-                queries.add("?" + idPage(ids, start) + MessageSelection.state(dead));
-            }
+            MessageSelection.idPages(ids).forEach(page -> queries.add("?" + page + MessageSelection.state(dead)));
         } else if (asks) {
             Counted counted = selection.count(service, selection.query(dead));
             Confirmation.require(
@@ -239,11 +192,5 @@ public final class MessagesCommand {
                 address.client(terminal).send("DELETE", path + range.query(topic == null ? "#" : topic), null);
         terminal.out()
                 .println("Deleted " + Responses.read(result, Deleted.class).deleted() + " kept messages.");
-    }
-
-    private static String idPage(List<String> ids, int start) {
-        return ids.subList(start, Math.min(ids.size(), start + PAGE_SIZE)).stream()
-                .map(id -> "id=" + ServiceClient.encode(id))
-                .collect(Collectors.joining("&"));
     }
 }

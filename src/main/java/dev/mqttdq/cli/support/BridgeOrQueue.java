@@ -15,6 +15,13 @@ public final class BridgeOrQueue {
 
     private boolean resolved;
 
+    public static BridgeOrQueue named(String name, boolean queue) {
+        BridgeOrQueue target = new BridgeOrQueue();
+        target.name = name;
+        target.queue = queue;
+        return target;
+    }
+
     public String name() {
         return name;
     }

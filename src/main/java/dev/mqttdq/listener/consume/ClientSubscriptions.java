@@ -196,7 +196,11 @@ public final class ClientSubscriptions {
             // A relay names its queue. Its plain filters are those of its device.
             return new Resolution.Granted(List.of());
         }
-        return Resolution.of(asked, queues, topic -> context.access().get().scopes(client, topic));
+        return Resolution.of(
+                asked,
+                queues,
+                context.subscriptions()::formerNames,
+                topic -> context.access().get().scopes(client, topic));
     }
 
     private Set<QueueTopic.Scope> scopesOf(Resolved queue) {

@@ -28,9 +28,15 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
         }
     }
 
-    /** @param acl what the client may read with a topic */
+    /**
+     * @param formerNames those of a queue's name that it still serves
+     * @param acl what the client may read with a topic
+     */
     static Resolution of(
-            String requested, Supplier<List<MessageQueueSettings>> queues, Function<QueueTopic, Set<Scope>> acl) {
+            String requested,
+            Supplier<List<MessageQueueSettings>> queues,
+            Function<String, List<String>> formerNames,
+            Function<QueueTopic, Set<Scope>> acl) {
         Optional<QueueTopic> named = QueueTopic.parse(requested);
         if (named.isPresent()) {
             return new Granted(List.of(new Resolved(named.get(), false)));
@@ -38,7 +44,7 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
         if (!isPlain(requested)) {
             return Rejection.INVALID;
         }
-        return ofPlain(requested, queues.get(), acl);
+        return ofPlain(requested, queues.get(), formerNames, acl);
     }
 
     /** Whether the topic is an ordinary filter, which names no queue. */
@@ -48,12 +54,16 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
 
     /** A reason names a queue or its filter only to a client that may read it. */
     private static Resolution ofPlain(
-            String filter, List<MessageQueueSettings> queues, Function<QueueTopic, Set<Scope>> acl) {
+            String filter,
+            List<MessageQueueSettings> queues,
+            Function<String, List<String>> formerNames,
+            Function<QueueTopic, Set<Scope>> acl) {
         List<Resolved> covered = new ArrayList<>();
         List<Resolved> partly = new ArrayList<>();
         Rejection otherwise = Rejection.NO_QUEUE;
         for (MessageQueueSettings queue : queues) {
-            QueueTopic topic = topicIn(queue, filter, queues, acl).orElse(null);
+            QueueTopic topic =
+                    topicIn(queue, filter, formerNames.apply(queue.name()), acl).orElse(null);
             if (!queue.servesDevices() || topic == null || !topic.overlaps(queue)) {
                 continue;
             }
@@ -73,23 +83,22 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
     }
 
     /**
-     * The filter as a subscription to this queue. The rules may still have the queue's former name, which serves its
+     * The filter as a subscription to this queue. The rules may still have a former name of the queue, which serves its
      * subscriptions until another queue takes it.
      */
     private static Optional<QueueTopic> topicIn(
-            MessageQueueSettings queue,
-            String filter,
-            List<MessageQueueSettings> queues,
-            Function<QueueTopic, Set<Scope>> acl) {
+            MessageQueueSettings queue, String filter, List<String> formerNames, Function<QueueTopic, Set<Scope>> acl) {
         Optional<QueueTopic> current = QueueTopic.ofPlain(queue.name(), filter);
-        String former = queue.renamedFrom();
-        if (former == null || queues.stream().anyMatch(other -> other.name().equals(former))) {
+        if (formerNames.isEmpty()) {
             return current;
         }
         Predicate<QueueTopic> isAllowed =
                 topic -> acl.apply(topic.wholeGroupIn(queue).orElse(topic)).contains(Scope.ONE_GROUP);
         return current.filter(isAllowed)
-                .or(() -> QueueTopic.ofPlain(former, filter).filter(isAllowed))
+                .or(() -> formerNames.stream()
+                        .flatMap(former -> QueueTopic.ofPlain(former, filter).stream())
+                        .filter(isAllowed)
+                        .findFirst())
                 .or(() -> current);
     }
 }

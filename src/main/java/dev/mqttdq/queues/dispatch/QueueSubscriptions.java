@@ -34,6 +34,11 @@ public interface QueueSubscriptions {
         return Optional.empty();
     }
 
+    /** The former names of a queue under which it still serves subscriptions, the latest first. */
+    default List<String> formerNames(String name) {
+        return List.of();
+    }
+
     /** The queues with groups that this instance knows, wherever they run. */
     default List<MessageQueueSettings> groupedQueues() {
         return List.of();

@@ -64,7 +64,7 @@ final class DeclarationMerge {
             } else {
                 MessageQueueSettings typed =
                         settings.untyped().contains(name) ? wanted.withTypeOf(present.settings()) : wanted;
-                queues.put(name, new QueueDefinition(applicable(typed, present.settings()), present.id(), true));
+                queues.put(name, present.with(applicable(typed, present.settings()), true));
             }
         });
         return queues;
@@ -75,7 +75,7 @@ final class DeclarationMerge {
                 "Queue {}: no longer declared in the configuration; it keeps storing {} until you delete it through the API",
                 queue.name(),
                 queue.settings().topicFilter().value());
-        return new QueueDefinition(queue.settings(), queue.id(), false);
+        return queue.with(queue.settings(), false);
     }
 
     /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */

@@ -228,7 +228,7 @@ public final class QueueRegistry implements RuntimeWarnings {
                 settings.topicFilter().equals(present.settings().topicFilter()),
                 Kind.BAD_REQUEST,
                 "Topic filter is not allowed to be updated");
-        QueueDefinition updated = new QueueDefinition(settings, present.id(), false);
+        QueueDefinition updated = present.with(settings, false);
         if (!updated.equals(present)) {
             save(updated);
             log.info("Queue {}: settings updated", updated.name());
@@ -252,7 +252,9 @@ public final class QueueRegistry implements RuntimeWarnings {
 
     static QueueDefinition renamed(Map<String, QueueDefinition> queues, String name, String to) {
         QueueDefinition present = Objects.requireNonNull(queues.remove(name));
-        QueueDefinition renamed = new QueueDefinition(present.settings().renamed(to), present.id(), present.declared());
+        QueueDefinition renamed = present.renamed(to);
+        // The subscriptions to a name follow the queue that had it last.
+        queues.replaceAll((key, other) -> other.withoutFormerName(name));
         queues.put(to, renamed);
         log.info("Queue {}: renamed to {}", name, to);
         return renamed;
@@ -373,8 +375,17 @@ public final class QueueRegistry implements RuntimeWarnings {
     public Optional<QueueDefinition> serving(String name) {
         return find(name)
                 .or(() -> content.queues().values().stream()
-                        .filter(queue -> name.equals(queue.settings().renamedFrom()))
+                        .filter(queue -> queue.formerNames().contains(name))
                         .findFirst());
+    }
+
+    /** The former names whose subscriptions this queue serves, because no other queue has taken them. */
+    public List<String> servedFormerNames(QueueDefinition queue) {
+        return queue.formerNames().stream()
+                .filter(name -> serving(name)
+                        .filter(other -> other.id().equals(queue.id()))
+                        .isPresent())
+                .toList();
     }
 
     private Content withNewlyDeclared() {

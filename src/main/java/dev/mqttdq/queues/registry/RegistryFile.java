@@ -41,12 +41,17 @@ import tools.jackson.databind.json.JsonMapper;
  * }
  * </pre>
  *
+ * <p>Version 5 adds {@code former_names} to a queue that was renamed more than once. A file without such a queue is
+ * written as version 4, which the last release can read during a rolling upgrade.
+ *
  * <p>Rewriting a large file for each new queue would wear out flash memory. On disk, the latest queues therefore go to
  * {@code <key>.added}, which has the same layout. Any other change merges it into the main file.
  */
 final class RegistryFile {
 
-    private static final int VERSION = 4;
+    private static final int VERSION = 5;
+    private static final int VERSION_WITHOUT_FORMER_NAMES = 4;
+    private static final String FORMER_NAMES = "former_names";
 
     /** Up to this many queues, the main file is cheap enough to rewrite for each new one. */
     private static final int SMALL_QUEUES = 100;
@@ -228,7 +233,15 @@ final class RegistryFile {
         }
         try {
             boolean declared = Boolean.TRUE.equals(fields.get("declared"));
+            Object formerNames = fields.remove(FORMER_NAMES);
             QueueDefinition queue = new QueueDefinition(MessageQueueReader.stored(fields), id, declared);
+            if (formerNames instanceof List<?> names) {
+                queue = new QueueDefinition(
+                        queue.settings(),
+                        id,
+                        declared,
+                        names.stream().map(String::valueOf).toList());
+            }
             queues.put(queue.name(), queue);
         } catch (InvalidConfigurationException e) {
             damages.add("queue " + fields.get("name") + " (" + id + "): " + e.problems());
@@ -297,7 +310,8 @@ final class RegistryFile {
 
     private static byte[] encode(@Nullable Options options, Collection<QueueDefinition> queues) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        tree.put("version", VERSION);
+        boolean hasFormerNames = queues.stream().anyMatch(QueueDefinition::hasNameHistory);
+        tree.put("version", hasFormerNames ? VERSION : VERSION_WITHOUT_FORMER_NAMES);
         if (options != null) {
             tree.put("options", PortableSettings.of(options));
         }
@@ -324,6 +338,9 @@ final class RegistryFile {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("id", queue.id());
         fields.put("declared", queue.declared());
+        if (queue.hasNameHistory()) {
+            fields.put(FORMER_NAMES, queue.formerNames());
+        }
         fields.putAll(PortableSettings.of(queue.settings()));
         return fields;
     }

@@ -6,6 +6,7 @@ import dev.mqttdq.response.MessageView;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.GroupView;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
@@ -24,7 +25,7 @@ class OutcomeRecordsTest {
                 .map(OutcomeRecordsTest::message)
                 .toList();
 
-        assertThat(OutcomeRecords.of("q", records, false))
+        assertThat(OutcomeRecords.of("q", id -> Optional.empty(), records, false))
                 .extracting(GroupView.Outcome::outcome)
                 .containsExactly("deleted", "acknowledged");
     }
@@ -33,10 +34,13 @@ class OutcomeRecordsTest {
     void correlationDataNeedsTheRightToReadPayloads() {
         List<MessageView> records = List.of(message(record("q", "0", "acknowledged")));
 
-        assertThat(OutcomeRecords.of("q", records, false).get(0))
+        assertThat(OutcomeRecords.of("q", id -> Optional.empty(), records, false)
+                        .get(0))
                 .extracting("username", "reasonCode", "correlationData")
                 .containsExactly("pump", 16, "AQI=");
-        assertThat(OutcomeRecords.of("q", records, true).get(0).correlationData())
+        assertThat(OutcomeRecords.of("q", id -> Optional.empty(), records, true)
+                        .get(0)
+                        .correlationData())
                 .isNull();
     }
 

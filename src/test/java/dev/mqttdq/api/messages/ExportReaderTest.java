@@ -16,7 +16,10 @@ import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Place;
 import dev.mqttdq.store.catalog.MessageClock;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,10 +36,10 @@ import tools.jackson.databind.json.JsonMapper;
 
 class ExportReaderTest {
 
+    private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
     private static final int MAX_RECORD_BYTES = 200_000;
     private static final ExportReader.Format FORMAT = new ExportReader.Format(MAX_RECORD_BYTES);
-    private static final MessageJson JSON =
-            new MessageJson(new MessageClock(InstantSource.system()), Integer.MAX_VALUE, false);
+    private static final MessageJson JSON = MessageJson.forExport(new MessageClock(InstantSource.system()), false);
     private static final int[] CHARACTERS = {
         'a', '/', ' ', '"', '\\', '\n', '\r', 0x7f, 0x85, 0xe9, 0x2028, 0xfeff, 0xfffd, 0x1f600
     };
@@ -125,8 +129,11 @@ class ExportReaderTest {
             "truncated":false | "truncated":true,"redacted":true | may not read payloads
             {}                | {"message_expiry_interval":-1}   | message_expiry_interval must be
             {}                | {"user_properties":[{"key":"k"}]} | no text field 'value'
-            false}            | false}{}                         | one complete JSON object
-            {"id"             | [{"id"                           | one complete JSON object
+            false}            | false}{}                         | more than one JSON value
+            {"id"             | [{"id"                           | it is a JSON array
+            "qos":1           | "qos":one                        | not valid JSON
+            "size":4          | "size":5                         | payload has 4 bytes, but size is 5
+            "truncated":false} | "truncated":false               | does not end on this line
             """)
     void namesTheLineAndItsFault(String from, String to, String problem) {
         assertThatThrownBy(() -> read((LINE + "\n" + LINE.replace(from, to)).getBytes(UTF_8)))
@@ -142,12 +149,44 @@ class ExportReaderTest {
     }
 
     @Test
+    void namesWindows1252() {
+        assertThatThrownBy(() -> read(LINE.replace("21.5", "21°C").getBytes(Charset.forName("windows-1252"))))
+                .hasMessageStartingWith("Line 1: it is not UTF-8 text");
+    }
+
+    @Test
+    void namesGzip() throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(file)) {
+            gzip.write(LINE.getBytes(UTF_8));
+        }
+
+        assertThatThrownBy(() -> read(file.toByteArray())).hasMessageContaining("compressed with gzip");
+    }
+
+    @Test
+    void aTopicAndAPayloadAreEnough() throws Exception {
+        assertThat(read("{\"topic\":\"t\",\"payload\":\"on\"}".getBytes(UTF_8)))
+                .map(message -> List.of(new String(message.payload(), UTF_8), message.qos(), message.arrivedAtMillis()))
+                .containsExactly(List.of("on", Qos.AT_LEAST_ONCE, NOW.toEpochMilli()));
+    }
+
+    @Test
+    void controlCharactersAreExportedInBase64() {
+        String line = export(
+                new ApplicationMessage("t", new byte[3_000], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE));
+
+        assertThat(line).contains("\"encoding\":\"base64\"").hasSizeLessThan(4_200);
+    }
+
+    @Test
     void refusesAnotherEncoding() {
-        assertThatThrownBy(() -> read(("\ufeff" + LINE).getBytes(UTF_16LE))).hasMessage("Line 1: it is not UTF-8 text");
+        assertThatThrownBy(() -> read(("\ufeff" + LINE).getBytes(UTF_16LE)))
+                .hasMessageStartingWith("Line 1: it is not UTF-8 text");
     }
 
     private static List<ApplicationMessage> read(byte[] file) throws IOException, InvalidLineException {
-        ExportReader reader = new ExportReader(new ByteArrayInputStream(file), 1, FORMAT);
+        ExportReader reader = new ExportReader(new ByteArrayInputStream(file), 1, FORMAT, NOW);
         List<ApplicationMessage> messages = new ArrayList<>();
         for (ApplicationMessage message = reader.next(); message != null; message = reader.next()) {
             messages.add(message);

@@ -262,7 +262,11 @@ class AccessControlTest {
                     .named("q", new TopicFilter(random.nextBoolean() ? "d/#" : "d/+/c"));
             String form = List.of("", "$queue/q/", "$share/q/").get(random.nextInt(3));
             AccessControl access = access(rules);
-            if (!(Resolution.of(form + anyFilter.get(), () -> List.of(queue), topic -> access.scopes(WORKER, topic))
+            if (!(Resolution.of(
+                            form + anyFilter.get(),
+                            () -> List.of(queue),
+                            name -> List.of(),
+                            topic -> access.scopes(WORKER, topic))
                     instanceof Resolution.Granted granted)) {
                 continue;
             }

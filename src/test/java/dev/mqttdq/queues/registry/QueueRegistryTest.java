@@ -338,10 +338,10 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         Registries.create(open(), queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 4", "\"version\" : 5"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 4", "\"version\" : 6"));
 
-        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 5", "registry.json");
-        assertThat(file()).content().contains("\"version\" : 5");
+        assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 6", "registry.json");
+        assertThat(file()).content().contains("\"version\" : 6");
     }
 
     @Test
@@ -358,6 +358,26 @@ class QueueRegistryTest {
 
         Registries.create(registry, queue("a", "t"));
         assertThat(open().all()).isEqualTo(registry.all());
+    }
+
+    @Test
+    void version5HoldsFormerNames() throws Exception {
+        Files.copy(Path.of("src/test/upgrade/queue-registry-5.json"), file());
+
+        open().rename("tasks", "work");
+
+        assertThat(open().serving("jobs").orElseThrow().formerNames()).containsExactly("tasks", "orders", "jobs");
+    }
+
+    @Test
+    void aFormerNameFollowsTheQueueThatHadItLast() {
+        QueueRegistry registry = open();
+        for (String to : List.of("b", "c")) {
+            Registries.create(registry, queue("a", "t"));
+            registry.rename("a", to);
+        }
+
+        assertThat(open().serving("a").orElseThrow().name()).isEqualTo("c");
     }
 
     @Test

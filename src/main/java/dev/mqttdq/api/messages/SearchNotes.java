@@ -1,0 +1,163 @@
+package dev.mqttdq.api.messages;
+
+import dev.mqttdq.api.messages.MessageSearch.Match;
+import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.FilterLevels;
+import dev.mqttdq.message.Printable;
+import dev.mqttdq.message.Qos;
+import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.store.DropReason;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What a bridge or queue knows beyond its stored messages: why one is not delivered, or cannot be found. */
+final class SearchNotes {
+
+    private final MessageQuery query;
+    private final @Nullable BridgeSettings bridge;
+    private final List<TopicFilter> stored;
+    private final Map<String, Long> removed;
+    private final List<String> problems;
+
+    /** @param removed the number of messages that have left without a delivery or a dead letter, by reason */
+    private SearchNotes(
+            MessageQuery query,
+            @Nullable BridgeSettings bridge,
+            List<TopicFilter> stored,
+            Map<String, Long> removed,
+            List<String> problems) {
+        this.query = query;
+        this.bridge = bridge;
+        this.stored = stored;
+        this.removed = new TreeMap<>(removed);
+        this.removed.values().removeIf(count -> count == 0);
+        this.problems = problems;
+    }
+
+    static SearchNotes none(MessageQuery query) {
+        return new SearchNotes(query, null, List.of(), Map.of(), List.of());
+    }
+
+    static SearchNotes ofBridge(MessageQuery query, BridgeSettings settings, BridgeSnapshot state) {
+        Map<String, Long> removed = new HashMap<>(state.counts().dropByReason());
+        if (settings.queue().deadLetterBytes() > 0) {
+            Stream.of(DropReason.values())
+                    .filter(DropReason::makesDeadLetter)
+                    .map(DropReason::label)
+                    .forEach(removed::remove);
+        }
+        List<String> problems = state.connectors().stream()
+                .flatMap(connector -> Stream.ofNullable(connector.problem()))
+                .toList();
+        // The topics inside a batch are unrelated to the filter.
+        List<TopicFilter> stored = settings.unbatch()
+                ? List.of()
+                : settings.filterTopic().all().stream()
+                        .map(TopicFilter::delivered)
+                        .toList();
+        return new SearchNotes(query, settings, stored, removed, problems);
+    }
+
+    static SearchNotes ofQueue(MessageQuery query, QueueView queue) {
+        QueueStats stats = queue.stats();
+        MessageQueueSettings settings = queue.definition().settings();
+        Map<String, Long> removed = Map.of(
+                "exported",
+                stats.exported(),
+                "deleted",
+                stats.deleted(),
+                "expired",
+                stats.expired(),
+                "replaced",
+                stats.replaced());
+        List<TopicFilter> stored =
+                settings.hasSource() ? List.of(settings.topicFilter().delivered()) : List.of();
+        return new SearchNotes(query, null, stored, removed, List.of());
+    }
+
+    /** Null if the state says everything. */
+    @Nullable
+    String detail(Match match) {
+        if (bridge == null || match.source().state() == MessageState.DEAD) {
+            return null;
+        }
+        ApplicationMessage message = match.found().stored().message();
+        if (match.source().state() == MessageState.DELIVERED) {
+            boolean unconfirmed =
+                    !bridge.batch().isEnabled() && bridge.remoteQos().apply(message.qos()) == Qos.AT_MOST_ONCE;
+            return unconfirmed ? "sent, unconfirmed" : null;
+        }
+        String topic = problems.isEmpty() ? null : ExportOrigin.remoteTopic(bridge, message.topic());
+        if (topic == null) {
+            return null;
+        }
+        // A connector's problem names the topic that the remote refuses.
+        String named = " for " + Printable.of(topic) + " ";
+        return problems.stream()
+                .filter(problem -> problem.contains(named))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Lets the search notice a message whose remote topic is the one that the user has asked for. */
+    void prepare(MessageSearch search) {
+        if (bridge != null && searchesEverywhere()) {
+            TopicFilter filter = query.filter();
+            search.watchFor(topic -> {
+                String remote = ExportOrigin.remoteTopic(bridge, topic);
+                return remote != null && filter.matches(remote);
+            });
+        }
+    }
+
+    private boolean searchesEverywhere() {
+        return query.states().size() > 1;
+    }
+
+    /** The possible causes of an empty result. */
+    List<String> hints(MessageSearch search) {
+        if (!searchesEverywhere()) {
+            return List.of();
+        }
+        String missed = search.missedTopic();
+        if (missed != null) {
+            return List.of("The filter matches a remote topic, but the search uses source topics. Search for "
+                    + Printable.of(missed) + ", for example.");
+        }
+        if (search.cursor() != null) {
+            return List.of();
+        }
+        List<String> hints = new ArrayList<>();
+        if (!mayStoreTopic()) {
+            hints.add("It receives no such topic, only "
+                    + Printable.of(stored.stream().map(TopicFilter::value).collect(Collectors.joining(", ")))
+                    + (bridge == null ? "." : ". The search uses source topics, not remote topics."));
+        } else if (!removed.isEmpty()) {
+            hints.add("Messages that were removed since its start cannot be found: "
+                    + removed.entrySet().stream()
+                            .map(entry -> entry.getValue() + " " + entry.getKey())
+                            .collect(Collectors.joining(", "))
+                    + ".");
+        }
+        return hints;
+    }
+
+    private boolean mayStoreTopic() {
+        String asked = query.filter().value();
+        if (stored.isEmpty() || asked.equals("#")) {
+            return true;
+        }
+        return stored.stream().anyMatch(filter -> new FilterLevels(filter.value()).overlaps(new FilterLevels(asked)));
+    }
+}
