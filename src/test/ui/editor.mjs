@@ -177,7 +177,7 @@ async function triesAConnectionThatIsNotSaved() {
 /** By keyboard alone. Four versions are older: an empty file before each first run, and its result. */
 async function undoesAChange() {
   await press(page.getByRole('link', {name: 'Versions'}));
-  const version = number => page.locator('.versions li', {hasText: `Version ${number}`});
+  const version = number => page.locator(`.versions li[data-version="${number}"]`);
   await press(version(5).getByRole('button', {name: 'Differences'}));
   await page.locator('dt', {hasText: 'bridges.to-cloud.max_inflight'}).waitFor();
   await page.locator('.versions code', {hasText: 'PUT /config'}).first().waitFor();
@@ -186,7 +186,8 @@ async function undoesAChange() {
     await press(version(number).getByRole('button', {name: 'Restore …'}));
     await dialog.getByText('Reconnect the destination of').waitFor();
     await press(dialog.getByRole('button', {name: 'Restore'}));
-    await page.getByText(`Version ${number} restored`).waitFor();
+    await dialog.waitFor({state: 'detached'});
+    await page.getByText(/configuration from before .* is active again/).waitFor();
   }
   await page.getByRole('link', {name: 'Forms'}).click();
   await item('to-cloud').click();

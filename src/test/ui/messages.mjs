@@ -51,7 +51,6 @@ async function removesOnlyWithTheCompleteFile() {
 async function importsOnlyAValidFile(/** @type {string} */ text) {
   await button('Import …').click();
   await page.getByLabel('Export file').setInputFiles(file('cut.ndjson', text.slice(0, -20)));
-  await button('Import').click();
   await page.getByText(/Line 500: .*truncated.*Nothing was imported/).waitFor();
   await picture('import');
   assert.match(troubles.pop(), /status of 400/);

@@ -6,9 +6,12 @@
  *     password_file?: string, rules?: Rule[]}} ListenerSettings
  */
 /** @typedef {{username: string, clientid: string}} Account An empty user name is anonymous; an empty ID is any. */
-/** @typedef {{name: string, topic_filter: string, group_levels: number, consumers?: string}} Queue */
+/** @typedef {{name: string, former_names?: string[], topic_filter: string, group_levels: number, consumers?: string}} Queue */
 
 const PLACEHOLDERS = /\$\{(?:username|clientid)\}/g;
+
+/** Rules and subscriptions with a former name still mean the queue. @param {{name: string, former_names?: string[]}} queue */
+const namesOf = ({name, former_names: former = []}) => [name, ...former];
 
 /**
  * A client that may subscribe to a queue, and the topic that it has to use.
@@ -68,7 +71,7 @@ export function missingForDevices(listener, queue) {
   const coversAGroup = (/** @type {string} */ topic) => {
     const allowed = forAnyClient(topic).split('/').slice(2);
     const levels = deviceLevels(queue, '+').map((level, index) => index < queue.group_levels && level === '+' ? allowed[index] : level);
-    return applies(forAnyClient(topic), `$queue/${queue.name}/${levels.join('/')}`, true);
+    return namesOf(queue).some(name => applies(forAnyClient(topic), `$queue/${name}/${levels.join('/')}`, true));
   };
   const rules = (listener.rules ?? []).filter(rule => rule.allow && !rule.publish)
     .flatMap(({username, topics}) => [topics ?? []].flat().filter(coversAGroup).map(topic => ({username, topic})));
@@ -148,8 +151,8 @@ export function allowsPublishing(listener, {topic_filter: filter}) {
 }
 
 /** The subscriptions that consume a queue, the usual one first. @param {{name: string, topic_filter: string}} queue */
-export function topicsOf({name, topic_filter: filter}) {
-  return name.startsWith('/') ? [`$q${name}`] : [`$queue/${name}`, `$queue/${name}/${filter}`];
+export function topicsOf(queue) {
+  return namesOf(queue).flatMap(name => name.startsWith('/') ? [`$q${name}`] : [`$queue/${name}`, `$queue/${name}/${queue.topic_filter}`]);
 }
 
 /**

@@ -1,19 +1,25 @@
 // An operator's actions on a queue's messages and clients.
 import {html, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {count} from './format.js';
+import {exact} from './format.js';
 import {Confirm} from './parts.js';
 
-/** @typedef {(operation: () => Promise<any>, done: string | ((result: any) => string)) => Promise<void>} Act */
+/** @typedef {(operation: () => Promise<any>, done: string | ((result: any) => string | Warning)) => Promise<void>} Act */
+/** @typedef {{warning: string}} Warning A result that stays on the screen */
 /** @typedef {{name: string, topic_filter: string, paused?: boolean}} Queue */
 
 /** @param {{deleted: number, inflight?: number, skipped?: number}} result */
 export function deletionResult({deleted, inflight, skipped}) {
   return [
-    `${count(deleted)} deleted.`,
-    inflight && `${count(inflight)} in flight: the consumer may already have received that.`,
-    skipped && `${count(skipped)} in flight, and not deleted.`,
+    `${exact(deleted)} deleted.`,
+    inflight && `${exact(inflight)} in flight: the consumer may already have received that.`,
+    skipped && `${exact(skipped)} in flight, and not deleted.`,
   ].filter(Boolean).join(' ');
+}
+
+/** @param {{resent: number, refused?: number, problem?: string}} result */
+export function resendResult({resent, refused, problem}) {
+  return refused ? {warning: `${exact(resent)} resent. ${exact(refused)} stay dead letters: ${problem}.`} : `${exact(resent)} resent.`;
 }
 
 /**
@@ -83,8 +89,8 @@ export function SendButton({queue, group, act}) {
   return html`
     <button class="change" onClick=${open}>Send a message …</button>
     ${draft && html`
-      <${Confirm} open title=${`Send a message to ${group ?? queue.name}`} action="Send" onConfirm=${send} onClose=${() => setDraft(null)}>
-        ${problem && html`<p class="problem" role="alert">${problem}</p>`}
+      <${Confirm} open title=${`Send a message to ${group ?? queue.name}`} action="Send" onConfirm=${send} problem=${problem}
+                  onClose=${() => setDraft(null)}>
         <label class="named">Topic <input type="text" required autocapitalize="off" spellcheck=${false} ...${field('topic')} /></label>
         <label class="named">Payload <textarea rows="3" autocapitalize="off" spellcheck=${false} ...${field('payload')}></textarea></label>
         <label class="named">Expiry in seconds (optional) <input type="number" min="1" ...${field('expiry')} /></label>

@@ -138,6 +138,7 @@ const put = (query, configuration, tag) => call('PUT', `config${query}`, {
   body: JSON.stringify(configuration),
   headers: {'Content-Type': 'application/json', 'If-Match': tag},
 });
+export const patchConfiguration = (patch, dryRun) => call('PATCH', `config?dry_run=${dryRun}`, json(patch));
 export const versions = () => call('GET', 'config/versions');
 export const version = number => call('GET', `config/versions/${number}`);
 export const goBack = (number, tag, dryRun = false) =>

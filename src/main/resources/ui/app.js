@@ -107,6 +107,9 @@ function App() {
   }, [data?.viewer]);
 
   useEffect(() => {
+    if (message?.stays) {
+      return undefined;
+    }
     // Effects are cleaned up only after the next paint, so this can fire when a newer message is already set.
     const timer = setTimeout(() => setMessage(shown => shown === message ? null : shown), 5_000);
     return () => clearTimeout(timer);
@@ -115,9 +118,10 @@ function App() {
   const act = useCallback(async (operation, done) => {
     try {
       const result = await operation();
-      setMessage({text: typeof done === 'function' ? done(result) : done, bad: false});
+      const outcome = typeof done === 'function' ? done(result) : done;
+      setMessage({text: outcome.warning ?? outcome, stays: Boolean(outcome.warning)});
     } catch (failure) {
-      setMessage({text: failure.message, bad: true});
+      setMessage({text: failure.message, bad: true, stays: true});
     }
     await refresh();
   }, [refresh]);
@@ -161,7 +165,7 @@ function App() {
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
       ${!ready && !error && html`<p class="loading">Loading …</p>`}
       ${ready && (page === 'config'
-        ? html`<${Editor} place=${place} config=${config} bridges=${data.bridges}
+        ? html`<${Editor} place=${place} config=${config} bridges=${data.bridges} orphans=${data.orphans}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
           ? html`<${QueuePages} name=${place[0]} group=${place[1]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
@@ -180,7 +184,8 @@ function App() {
     ${data?.build && html`<footer class="build">mqtt-dq ${data.build.version} (commit ${data.build.commit})
       <a class="change" href=${api.diagnosticsUrl} download>Download diagnostics</a></footer>`}
     <div class="toasts" role="status" aria-live="polite">
-      ${message && html`<div class=${`toast ${message.bad ? 'bad' : ''}`}>${message.text}</div>`}
+      ${message && html`<div class=${`toast ${message.bad ? 'bad' : ''}`}>${message.text}
+        ${message.stays && html`<button onClick=${() => setMessage(null)}>Dismiss</button>`}</div>`}
     </div>`;
 }
 

@@ -1,8 +1,8 @@
 // Carries messages in a file: removes a download from its queue, and imports one.
-import {html, useRef, useState} from './vendor/preact-htm.js';
+import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {inSteps} from './counted.js';
-import {count, some} from './format.js';
+import {exact, moment, some} from './format.js';
 import {Confirm} from './parts.js';
 
 /** @typedef {import('./actions.js').Act} Act */
@@ -22,6 +22,24 @@ export function download(place, selection) {
   link.href = api.exportUrl(place, selection);
   link.download = '';
   link.click();
+}
+
+/**
+ * @param {number} counted
+ * @param {{deleted: number, skipped?: number}} result
+ */
+function removalResult(counted, {deleted, skipped = 0}) {
+  const gone = Math.max(0, counted - deleted - skipped);
+  if (skipped + gone === 0) {
+    return `${exact(deleted)} removed.`;
+  }
+  const warning = [
+    `${exact(deleted)} removed.`,
+    skipped && `${exact(skipped)} in flight, and not removed.`,
+    gone && `${exact(gone)} were delivered or dropped meanwhile.`,
+    'Importing the file can duplicate those.',
+  ].filter(Boolean).join(' ');
+  return {warning};
 }
 
 /**
@@ -57,13 +75,14 @@ export function RemoveButton({place, selection, act}) {
   };
   const remove = () => act(
     () => inSteps(step => api.deleteMessages(place, {...saved.exported, exported: true, ...step})),
-    ({deleted, skipped}) => `${count(deleted)} removed.${skipped ? ` ${count(skipped)} in flight, and not removed.` : ''}`);
+    result => removalResult(saved.count, result));
   return html`
     <button class="change" onClick=${start}>Download and remove …</button>
     ${saved && html`
       <${Confirm} open danger title=${`Remove ${some(saved.count, 'downloaded message')}?`} action="Remove" dismiss="Keep"
                   onConfirm=${remove} onClose=${() => setSaved(null)}>
         <p>When the download has finished, choose its file. It becomes the only copy. Later messages stay here.</p>
+        <p>Delivery continues unless you pause it. A message that is delivered meanwhile is also in the file.</p>
         <label class="named">Downloaded file <input type="file" required onChange=${check} /></label>
       <//>`}`;
 }
@@ -80,7 +99,11 @@ async function* parts(file, fromLine) {
   let line = 1;
   /** @type {{firstLine: number, pieces: BlobPart[], bytes: number}} */
   let part = {firstLine: fromLine, pieces: [], bytes: 0};
-  for (let read = await reader.read(); !read.done; read = await reader.read()) {
+  const next = () => reader.read().catch(cause => {
+    const joined = file.name.endsWith('.gz') ? ': it is damaged, is not gzip, or joins several files, which only the command line reads' : '';
+    throw new Error(`Cannot read the file at line ${line}${joined}`, {cause});
+  });
+  for (let read = await next(); !read.done; read = await next()) {
     for (let start = 0; start < read.value.length;) {
       const feed = read.value.indexOf(LINE_FEED, start);
       const end = feed < 0 ? read.value.length : feed + 1;
@@ -103,85 +126,178 @@ async function* parts(file, fromLine) {
 }
 
 /**
- * Has the service check the whole file, and then store it.
+ * @typedef {{messages: number, origins: string[], times: string[], expired: number, otherTopics: number, topicExample?: string}} Preview
+ */
+
+/**
+ * Has the service check the whole file.
  *
  * @param {string} place
  * @param {File} file
  * @param {number} fromLine
- * @param {(progress: {text: string, nextLine?: number}) => void} report may throw, to stop between two parts
+ * @param {(progress: string) => void} report may throw, to stop between two parts
+ * @returns {Promise<Preview>}
+ */
+async function checkFile(place, file, fromLine, report) {
+  /** @type {Preview} */
+  const all = {messages: 0, origins: [], times: [], expired: 0, otherTopics: 0};
+  for await (const {firstLine, body} of parts(file, fromLine)) {
+    report(`Checking: ${some(all.messages, 'message')}`);
+    const {imported, preview = {}} = await api.importMessages(place, {first_line: firstLine, dry_run: true}, body);
+    all.messages += imported;
+    all.origins = [...new Set([...all.origins, ...preview.origins ?? []])];
+    all.times.push(...[preview.oldest, preview.newest].filter(Boolean));
+    all.expired += preview.expired ?? 0;
+    all.otherTopics += preview.other_topics ?? 0;
+    all.topicExample ??= preview.topic_example;
+  }
+  if (all.messages === 0) {
+    throw new Error('The file has no messages');
+  }
+  all.times.sort((one, other) => Date.parse(one) - Date.parse(other));
+  return all;
+}
+
+/**
+ * Stores a file that was checked.
+ *
+ * @param {string} place
+ * @param {File} file
+ * @param {number} fromLine
+ * @param {(imported: number, nextLine: number) => void} report may throw, to stop between two parts
  */
 async function importFile(place, file, fromLine, report) {
-  let messages = 0;
+  const total = {imported: 0, expired: 0, outdated: 0};
   for await (const {firstLine, body} of parts(file, fromLine)) {
-    report({text: `Checking: ${some(messages, 'message')}`});
-    messages += (await api.importMessages(place, {first_line: firstLine, dry_run: true}, body)).imported;
-  }
-  const total = {imported: 0, expired: 0};
-  const progress = (/** @type {number} */ nextLine) =>
-    report({text: `Importing: ${count(total.imported)} of ${some(messages, 'message')}, next line ${nextLine}`, nextLine});
-  for await (const {firstLine, body} of parts(file, fromLine)) {
-    progress(firstLine);
+    report(total.imported, firstLine);
     const result = await api.importMessages(place, {first_line: firstLine}, body);
     total.imported += result.imported;
     total.expired += result.expired;
+    total.outdated += result.outdated ?? 0;
     if (result.next_line) {
-      progress(result.next_line);
+      report(total.imported, result.next_line);
       throw new Error(`Stopped before messages would be dropped: ${result.problem}`);
     }
   }
   return total;
 }
 
+/** @param {{imported: number, expired: number, outdated: number}} total */
+function importResult({imported, expired, outdated}) {
+  const text = [
+    `${exact(imported)} imported.`,
+    expired && `${exact(expired)} expired or too old, and skipped.`,
+    outdated && `${exact(outdated)} skipped, because a newer value is queued.`,
+  ].filter(Boolean).join(' ');
+  return expired + outdated > 0 ? {warning: text} : text;
+}
+
+const sentence = (/** @type {unknown} */ failure) => `${/** @type {Error} */ (failure).message.replace(/\.$/, '')}.`;
+
+/** @param {{preview: Preview}} props */
+function ImportPreview({preview: {messages, origins, times, expired, otherTopics, topicExample}}) {
+  const period = times.length > 0 ? `, received from ${moment(times[0], true)} to ${moment(times.at(-1), true)}` : '';
+  return html`
+    <p role="status"><b>${some(messages, 'message')}</b>${origins.length > 0 && ` of ${origins.join(', ')}`}${period}.
+      ${expired > 0 && ` ${exact(expired)} expired or too old, and will be skipped.`}</p>
+    ${otherTopics > 0 && html`
+      <p class="problem">This bridge publishes ${exact(otherTopics)} of them under other topics: ${topicExample}. Check its remote_topic.</p>`}`;
+}
+
+/** Where each interrupted import continues, by its place. It outlasts the dialog, and a reload of the page. */
+const interruptions = {
+  /** @returns {?{name: string, size: number, line: number}} */
+  get: (/** @type {string} */ place) => JSON.parse(sessionStorage.getItem(`import ${place}`) ?? 'null'),
+  set: (/** @type {string} */ place, /** @type {File} */ {name, size}, /** @type {number} */ line) =>
+    sessionStorage.setItem(`import ${place}`, JSON.stringify({name, size, line})),
+  clear: (/** @type {string} */ place) => sessionStorage.removeItem(`import ${place}`),
+};
+
 /** @param {{place: string, act: Act}} props */
 export function ImportButton({place, act}) {
-  // Null while the dialog is closed.
-  const [draft, setDraft] = useState(null);
-  const running = useRef(null);
-  const change = (/** @type {object} */ fields) => setDraft((/** @type {?object} */ before) => before && {...before, ...fields});
+  const [open, setOpen] = useState(false);
+  const stopped = interruptions.get(place);
+  return html`
+    <button class="change" onClick=${() => setOpen(true)}>Import …</button>
+    ${stopped && !open && html`<span class="scarce" role="status">The import of ${stopped.name} is incomplete. Import it again to continue from line ${stopped.line}.</span>`}
+    ${open && html`<${ImportDialog} place=${place} act=${act} onClose=${() => setOpen(false)} />`}`;
+}
+
+/** @param {{place: string, act: Act, onClose: () => void}} props */
+function ImportDialog({place, act, onClose}) {
+  const [{file, fromLine}, setInput] = useState({file: null, fromLine: 1});
+  const [checked, setChecked] = useState(null);
+  const [progress, setProgress] = useState(null);
+  const [problem, setProblem] = useState(null);
+  const [importing, setImporting] = useState(false);
+  const closed = useRef(false);
+  useEffect(() => () => closed.current = true, []);
+  const preview = checked?.file === file && checked?.fromLine === fromLine ? checked.preview : null;
+
+  useEffect(() => {
+    let current = true;
+    const report = (/** @type {string} */ text) => {
+      if (!current) {
+        throw new Error('The check was replaced');
+      }
+      setProgress(text);
+    };
+    if (file && fromLine >= 1) {
+      checkFile(place, file, fromLine, report)
+        .then(found => current && setChecked({file, fromLine, preview: found}),
+          failure => current && setProblem(`${sentence(failure)} Nothing was imported.`))
+        .then(() => current && setProgress(null));
+    }
+    return () => current = false;
+  }, [file, fromLine]);
+
+  const edit = (/** @type {?File} */ next, /** @type {number} */ line) => {
+    setProblem(null);
+    setInput({file: next, fromLine: line});
+  };
+  const choose = (/** @type {{target: HTMLInputElement}} */ {target}) => {
+    const [next, stopped] = [target.files?.[0] ?? null, interruptions.get(place)];
+    edit(next, stopped && stopped.name === next?.name && stopped.size === next.size ? stopped.line : 1);
+  };
   const start = async (/** @type {Event} */ event) => {
     // The dialog shows the progress, and how to continue.
     event.preventDefault();
-    if (running.current) {
-      return;
-    }
-    const run = running.current = {closed: false, nextLine: 0};
+    setImporting(true);
+    setProblem(null);
+    let line = fromLine;
     try {
-      const {imported, expired} = await importFile(place, draft.file, Number(draft.fromLine), ({text, nextLine = 0}) => {
-        run.nextLine = nextLine;
-        if (run.closed) {
+      const total = await importFile(place, file, fromLine, (imported, nextLine) => {
+        line = nextLine;
+        interruptions.set(place, file, line);
+        if (closed.current) {
           throw new Error('The import was cancelled');
         }
-        change({progress: text, problem: null});
+        setProgress(`Importing: ${exact(imported)} of ${some(preview.messages, 'message')}, next line ${line}`);
       });
-      setDraft(null);
-      await act(() => Promise.resolve(), `${count(imported)} imported.${expired ? ` ${count(expired)} expired or too old, and skipped.` : ''}`);
+      interruptions.clear(place);
+      onClose();
+      await act(() => Promise.resolve(total), importResult);
     } catch (failure) {
-      const consequence = run.nextLine ? `Import it again from line ${run.nextLine} to continue.` : 'Nothing was imported.';
-      const problem = `${/** @type {Error} */ (failure).message.replace(/\.$/, '')}. ${consequence}`;
-      change({progress: null, problem, ...run.nextLine && {fromLine: run.nextLine}});
-      if (run.closed) {
-        await act(() => Promise.reject(new Error(problem)), '');
+      const text = `${sentence(failure)} Import it again from line ${line} to continue.`;
+      if (closed.current) {
+        await act(() => Promise.reject(new Error(text)), '');
+      } else {
+        setProgress(null);
+        setProblem(text);
+        setInput({file, fromLine: line});
+        setImporting(false);
       }
     }
-    running.current = null;
-  };
-  const close = () => {
-    if (running.current) {
-      running.current.closed = true;
-    }
-    setDraft(null);
   };
   return html`
-    <button class="change" onClick=${() => setDraft({fromLine: 1})}>Import …</button>
-    ${draft && html`
-      <${Confirm} open title="Import messages" action="Import" onConfirm=${start} onClose=${close}>
-        <p>The messages keep their arrival time, and lose the retain flag. Importing a file twice duplicates them.</p>
-        <label class="named">Export file
-          <input type="file" required onChange=${(/** @type {{target: HTMLInputElement}} */ {target}) => change({file: target.files?.[0], fromLine: 1})} /></label>
-        <label class="named">From line
-          <input type="number" required min="1" value=${draft.fromLine}
-                 onInput=${(/** @type {{target: HTMLInputElement}} */ {target}) => change({fromLine: target.value})} /></label>
-        ${draft.progress && html`<p role="status">${draft.progress}</p>`}
-        ${draft.problem && html`<p class="problem" role="alert">${draft.problem}</p>`}
-      <//>`}`;
+    <${Confirm} open title="Import messages" action="Import" danger=${preview?.otherTopics > 0} ready=${Boolean(preview) && !importing}
+                problem=${problem} onConfirm=${start} onClose=${onClose}>
+      <p>The messages keep their arrival time, and lose the retain flag. Importing a file twice duplicates them.</p>
+      <label class="named">Export file <input type="file" required disabled=${importing} onChange=${choose} /></label>
+      <label class="named">From line
+        <input type="number" required min="1" disabled=${importing} value=${fromLine || ''}
+               onInput=${(/** @type {{target: HTMLInputElement}} */ {target}) => edit(file, Number(target.value))} /></label>
+      ${preview && html`<${ImportPreview} preview=${preview} />`}
+      ${progress && html`<p role="status">${progress}</p>`}
+    <//>`;
 }

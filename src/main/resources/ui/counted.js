@@ -1,7 +1,7 @@
 // Actions on many messages, which affect only those that the user was asked about.
 import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {Confirm} from './parts.js';
+import {Alert, Confirm} from './parts.js';
 
 /** @typedef {Record<string, string>} Selection The query parameters that select messages */
 
@@ -18,6 +18,7 @@ export async function inSteps(request) {
   for (let {cursor} = total; cursor;) {
     const step = await request({max_scanned: STEP, cursor, ...total.snapshot && {snapshot: total.snapshot}});
     Object.keys(step).filter(key => typeof step[key] === 'number').forEach(key => total[key] = (total[key] ?? 0) + step[key]);
+    total.problem ??= step.problem;
     cursor = step.cursor;
   }
   return total;
@@ -53,5 +54,6 @@ export function CountedButton({label, place, selection, title, onConfirm, childr
         ${children}
         <p class="muted">Messages that arrive from now on are not affected.</p>
       <//>`}
-    ${asked && !asked.selection && html`<span role="status" class=${asked.problem ? 'reason' : 'muted'}>${asked.problem ?? 'Counting …'}</span>`}`;
+    ${asked?.problem && html`<${Alert}>${asked.problem}<//>`}
+    ${asked && !asked.selection && !asked.problem && html`<span role="status" class="muted">Counting …</span>`}`;
 }

@@ -106,17 +106,39 @@ export function submitted({local, listener, ...others}, saved) {
 
 export const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
 
-/** The edits that lead from `saved` to `draft`, applied to `newer`. If both changed a setting, the draft wins. */
+/** The edits that lead from `saved` to `draft`, applied to `newer`. If both changed a setting, the draft wins, unless it is a list. */
 export function rebased(saved, draft, newer) {
   const isSection = value => value !== null && typeof value === 'object' && !Array.isArray(value);
   if (isSame(saved, draft)) {
     return newer;
   }
-  if (![saved, draft, newer].every(isSection)) {
+  if (isSame(saved, newer)) {
     return draft;
   }
-  const merged = Object.keys({...newer, ...draft}).map(key => [key, rebased(saved[key], draft[key], newer[key])]);
+  if ([saved, draft, newer].some(Array.isArray)) {
+    return mergedList(...[saved, draft, newer].map(value => [value ?? []].flat()));
+  }
+  if (![saved ?? {}, draft, newer].every(isSection)) {
+    return draft;
+  }
+  const merged = Object.keys({...newer, ...draft}).map(key => [key, rebased(saved?.[key], draft[key], newer[key])]);
   return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
+}
+
+/** The draft's items, without those that the other side has removed, and with those that it has added. */
+function mergedList(saved, draft, newer) {
+  const indexIn = (list, item) => list.findIndex(other => isSame(item, other));
+  const result = draft.filter(item => indexIn(saved, item) < 0 || indexIn(newer, item) >= 0);
+  const positions = items => items.map(item => indexIn(result, item)).filter(position => position >= 0);
+  newer.forEach((item, index) => {
+    if (indexIn(saved, item) < 0 && indexIn(result, item) < 0) {
+      // The first ACL rule that matches decides, so a deny rule goes as early as its neighbours allow, and any other as late.
+      const earliest = Math.max(-1, ...positions(newer.slice(0, index))) + 1;
+      const latest = Math.min(result.length, ...positions(newer.slice(index + 1)));
+      result.splice(item?.allow === false ? Math.min(earliest, latest) : Math.max(earliest, latest), 0, item);
+    }
+  });
+  return result;
 }
 
 /** What a new item starts as. */

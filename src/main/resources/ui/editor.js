@@ -1,18 +1,20 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import {Changes} from './changes.js';
 import {parse} from './configuration.js';
-import {keyOf, placeOf} from './draft.js';
+import {keyOf, placeOf, withItem} from './draft.js';
 import {some} from './format.js';
 import {waiting} from './history.js';
 import {Forms, address} from './items.js';
-import {Confirm} from './parts.js';
+import {formerBridge, isRecovery, useContents} from './orphans.js';
+import {Alert} from './parts.js';
+import {ConfirmPlan} from './plan.js';
 import {Versions} from './versions.js';
 
 const TEXT = 'text';
 const VERSIONS = 'versions';
 
 /** Bridges and remotes as forms or as text. Nothing is saved before it was shown what that does. */
-export function Editor({place: [asked, name], config, bridges, done}) {
+export function Editor({place: [asked, name], config, bridges, orphans, done}) {
   const [planned, setPlanned] = useState(null);
   const {base, tree, changed, problems, readOnly, failure, unfinished} = config;
   const broken = unfinished?.text !== undefined;
@@ -31,6 +33,28 @@ export function Editor({place: [asked, name], config, bridges, done}) {
       done(`Saved: configuration ${change.generation} is active.`);
     }
   };
+
+  const recover = (bridge, orphan) => {
+    const next = withItem(tree, 'bridges', bridge, {...tree.bridges[bridge], renamed_from: orphan});
+    config.edit(next);
+    setPlanned({tree: next});
+  };
+  useEffect(() => {
+    if (planned?.tree === tree && !planned.change) {
+      review();
+    }
+  }, [planned, tree]);
+  const describe = change => ({
+    title: 'Review changes', action: 'Save',
+    danger: change.disabled.length > 0 || change.losses?.length > 0 || change.access_lost.length > 0 || change.notices.some(isRecovery),
+    children: html`
+      <${Plan} change=${change} bridges=${bridges} source=${base.source}>
+        ${orphans.filter(orphan => enabledBy(change, bridges).includes(formerBridge(orphan))).map(orphan => html`
+          <${RecoveryOffer} key=${orphan.directory} orphan=${orphan} bridge=${tree.bridges[formerBridge(orphan)]}
+                            recover=${() => recover(formerBridge(orphan), orphan.bridge)} />`)}
+        <${Changes} schema=${config.schema} saved=${base.tree} draft=${tree} renamed=${change.renamed} />
+      <//>`,
+  });
 
   useEffect(() => {
     const shortcut = event => {
@@ -65,13 +89,7 @@ export function Editor({place: [asked, name], config, bridges, done}) {
         <button class="plain" disabled=${!changed && unfinished === null} onClick=${config.discard}>Discard</button>
         <button class="primary" disabled=${blocked} onClick=${review} title="Ctrl+S">Review …</button>
       </div>`}
-    <${Confirm} open=${Boolean(plan)} title="Review changes" danger=${plan?.disabled.length > 0 || plan?.losses?.length > 0 || plan?.access_lost.length > 0}
-                action="Save"
-                onClose=${() => setPlanned(null)} onConfirm=${save}>
-      ${plan && html`<${Plan} change=${plan} bridges=${bridges} source=${base.source}>
-        <${Changes} schema=${config.schema} saved=${base.tree} draft=${tree} renamed=${plan.renamed} />
-      <//>`}
-    <//>`;
+    ${plan && html`<${ConfirmPlan} plan=${plan} preview=${config.preview} save=${save} describe=${describe} onClose=${() => setPlanned(null)} />`}`;
 }
 
 function Head({base, section, broken}) {
@@ -94,12 +112,12 @@ function Banners({config: {readOnly, conflict, failure, problems, changed, load,
     ${readOnly && html`
       <div class="banner warn" role="status"><strong>Read-only.</strong> <span>${readOnly}</span></div>`}
     ${conflict && html`
-      <div class="banner bad" role="alert">
+      <${Alert}>
         <strong>The configuration was changed elsewhere.</strong> <span>${conflict}</span>
         ${changed && html`<button onClick=${rebase}>Reload and keep my changes</button>`}
         <button onClick=${load}>${changed ? 'Reload and discard my changes' : 'Reload'}</button>
-      </div>`}
-    ${failure && html`<div class="banner bad" role="alert"><strong>Request failed.</strong> <span>${failure}</span></div>`}
+      <//>`}
+    ${failure && html`<${Alert}><strong>Request failed.</strong> <span>${failure}</span><//>`}
     ${problems.length > 0 && html`
       <div class="banner warn" role="status">
         <strong>Invalid configuration.</strong>
@@ -135,6 +153,18 @@ function TextForm({config: {tree, readOnly, edit, unfinished, hold}, broken}) {
       change the listener. ****** keeps the current secret.</p>`;
 }
 
+/** The disabled bridges that a change starts. */
+function enabledBy(change, bridges) {
+  return [...change.added, ...change.rebuilt].filter(name => bridges.some(one => one.name === name && one.config_state === 'disabled'));
+}
+
+function RecoveryOffer({orphan, bridge, recover}) {
+  const contents = useContents(orphan) ?? 'messages';
+  return bridge?.renamed_from === orphan.bridge
+    ? html`<p>${formerBridge(orphan)} recovers <b>${contents}</b> from ${orphan.bridge}.</p>`
+    : html`<p>${orphan.bridge} holds <b>${contents}</b>, which will not be sent. <button type="button" onClick=${recover}>Recover them</button></p>`;
+}
+
 /** What the service would do, for those who decide. */
 function Plan({change, bridges, source, children}) {
   const disabled = change.disabled.map(name => {
@@ -145,11 +175,13 @@ function Plan({change, bridges, source, children}) {
   const losses = change.losses ?? [];
   const reconnects = losses.length > 0 ? 'reconnects' : 'reconnects and keeps its backlog';
   const without = (bridges, names) => bridges.filter(name => !names.includes(name));
+  const enabled = enabledBy(change, bridges);
   const steps = [
-    ['Add', without(change.added, Object.keys(change.renamed)), 'new'],
+    ['Add', without(change.added, [...Object.keys(change.renamed), ...enabled]), 'new'],
+    ['Enable', enabled, 'it starts empty, unless it recovers an orphaned queue'],
     ['Rename', renamed.map(([name, former]) => `${former} to ${name}`), reconnects],
     ['Reconnect the destination of', change.destination_reconnects, 'messages are still received and stored meanwhile'],
-    ['Rebuild', without(change.rebuilt, change.destination_reconnects), reconnects],
+    ['Rebuild', without(change.rebuilt, [...change.destination_reconnects, ...enabled]), reconnects],
     ['Reconnect the source of', change.source_reconnects ?? [], 'QoS 0 messages published meanwhile are lost, unless the broker queues them'],
     ['Reconfigure', change.reconfigured, 'without reconnecting'],
     ['Remove', without(change.removed, Object.values(change.renamed)), 'the queue stays on disk, as an orphan'],
@@ -168,7 +200,7 @@ function Plan({change, bridges, source, children}) {
           <strong>${step}</strong> <b>${bridges.join(', ')}</b> <small>${remark}</small>
         </li>`)}
       ${steps.length + change.access_lost.length + change.access_gained.length === 0 && html`<li>No bridge is affected.</li>`}
-      ${without(change.notices, losses).map(notice => html`<li key=${notice}>${notice}</li>`)}
+      ${without(change.notices, losses).map(notice => html`<li key=${notice} class=${isRecovery(notice) ? 'bad' : ''}>${notice}</li>`)}
     </ul>
     ${children}
     <p>${source} will be updated. YAML files lose their comments. The last ten versions are kept.</p>`;

@@ -5,6 +5,9 @@ import {read} from './configuration.js';
 import {LISTENER, LOCAL, problemsOf, withItem} from './draft.js';
 import {FirstHop} from './firsthop.js';
 import {useFocusOnRefusal} from './focus.js';
+import {isRecovery} from './orphans.js';
+import {Alert} from './parts.js';
+import {ConfirmPlan} from './plan.js';
 import {Steps, topicFor, useTrial} from './trial.js';
 import {Trouble} from './troubles.js';
 
@@ -105,11 +108,24 @@ function filled({tree, local}, {remote, server, username, password, tls, bridge,
 /** The form's values, which outlast a visit to another page. */
 let typed = null;
 
+const DRAFT = 'first bridge';
+
+/** A reload keeps the draft too, apart from its passwords. */
+function keep(values) {
+  typed = values;
+  if (values) {
+    sessionStorage.setItem(DRAFT, JSON.stringify(values, (key, value) => key.endsWith('password') ? '' : value));
+  } else {
+    sessionStorage.removeItem(DRAFT);
+  }
+  return values;
+}
+
 /** Makes the first remote and the first bridge; then {@link FirstMessage} has a message arrive. */
 export function FirstRun() {
   const [config, setConfig] = useState(null);
   const [values, show] = useState(START);
-  const setValues = next => show(typed = next);
+  const setValues = next => show(keep(next));
   const [refusal, setRefusal] = useState(null);
   const [failed, setFailed] = useState(null);
   const form = useFocusOnRefusal(refusal ?? failed);
@@ -117,7 +133,7 @@ export function FirstRun() {
     read().then(found => {
       const {address, rules = []} = found.listener;
       // A listener that is in use keeps its interfaces.
-      show(typed ?? {...begun(found), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
+      show(typed ?? JSON.parse(sessionStorage.getItem(DRAFT)) ?? {...begun(found), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
       setConfig(found);
     }, setRefusal);
   }, []);
@@ -131,6 +147,20 @@ export function FirstRun() {
   const [result, run] = useTrial(test);
   const [localResult, testLocal] = useTrial(() => send(tree => api.testRemote('local', tree)));
   const [saving, setSaving] = useState(false);
+  const [plan, setPlan] = useState(null);
+  const submit = request => send(async (tree, tag, {listener}) =>
+    request({...tree, ...values.direct && {listener: await withDevice(listener, values)}}, tag));
+  const create = async () => {
+    await submit(api.replace);
+    keep(null);
+    location.hash = `#/first/${values.bridge}`;
+  };
+  const describe = ({losses, notices}) => ({
+    title: `Send stored messages to ${values.server}?`, action: 'Create and send them', dismiss: 'Back', danger: true,
+    children: html`
+      ${[...notices.filter(isRecovery), ...losses].map(text => html`<p key=${text} class="problem">${text}.</p>`)}
+      <p>They were stored by an earlier bridge named ${values.bridge}. To start empty and leave them on disk, give this bridge another name.</p>`,
+  });
   const save = async event => {
     event.preventDefault();
     const untested = event.submitter?.name === 'untested';
@@ -139,14 +169,15 @@ export function FirstRun() {
     setFailed(null);
     try {
       const connection = untested ? {ok: true} : await test();
-      if (connection.ok) {
-        await send(async (tree, tag, {listener}) =>
-          api.replace({...tree, ...values.direct && {listener: await withDevice(listener, values)}}, tag));
-        typed = null;
-        location.hash = `#/first/${values.bridge}`;
+      const change = connection.ok && await submit(api.preview);
+      if (!change) {
+        setFailed(connection);
+      } else if (change.notices.some(isRecovery)) {
+        setPlan(change);
+      } else {
+        await create();
         return;
       }
-      setFailed(connection);
     } catch (failure) {
       setRefusal(failure);
     }
@@ -169,8 +200,8 @@ export function FirstRun() {
       <h2>Forward messages to another broker</h2>
       <p class="muted">Matching messages are stored on disk until the remote broker acknowledges them.
         For commands to devices or jobs for workers, <a href="#/queues">create a message queue</a> instead.</p>
-      ${refusal && html`<p class="banner bad" role="alert" tabindex="-1">${refusal.problems?.length > 0
-        ? refusal.problems.map(({key, allowed}) => `${key} ${allowed}`).join('; ') : refusal.message}</p>`}
+      ${refusal && html`<${Alert}>${refusal.problems?.length > 0
+        ? refusal.problems.map(({key, allowed}) => `${key} ${allowed}`).join('; ') : refusal.message}<//>`}
       <fieldset class="card">
         <legend>1. Remote broker</legend>
         <div class="form">
@@ -208,13 +239,14 @@ export function FirstRun() {
           <p class="hint">Each device may publish to <code>${ownTopics(values.filter_topic)}</code>, on port ${config.listener.port}.</p>`}
       </fieldset>
       ${failed && html`
-        <p class="banner bad" role="alert" tabindex="-1">Nothing was saved, because the connection to the remote failed.</p>
+        <${Alert}>Nothing was saved, because the connection to the remote failed.<//>
         <${Steps} result=${failed} brief />`}
       <div class="actions">
         <button class="primary" disabled=${saving}>${saving ? 'Connecting …' : 'Create bridge and send a test message'}</button>
         ${failed && html`<button name="untested">Create it anyway</button>`}
       </div>
-    </form>`;
+    </form>
+    ${plan && html`<${ConfirmPlan} plan=${plan} preview=${() => submit(api.preview)} save=${create} describe=${describe} onClose=${() => setPlan(null)} />`}`;
 }
 
 function Input({id, label, hint, attributes, value, problem, onInput}) {

@@ -14,9 +14,12 @@ export function count(value) {
   return `${(value / divisor).toPrecision(3)} ${suffix}`;
 }
 
-/** "1 message", "2,616 messages". */
+/** For a number on which the user decides, or which reports an action: 1234567 → "1,234,567". */
+export const exact = value => whole.format(Math.round(value));
+
+/** "1 message", "123,978 messages". */
 export function some(number, word) {
-  return `${count(number)} ${word}${number === 1 ? '' : 's'}`;
+  return `${exact(number)} ${word}${number === 1 ? '' : 's'}`;
 }
 
 /** Messages per second; null: not known yet. */

@@ -1,11 +1,12 @@
 // One message group, which is usually a device: its connection, backlog, dead letters and outcomes.
 import {html} from './vendor/preact-htm.js';
-import {ConfirmButton, DisconnectButton, SendButton, deletionResult} from './actions.js';
+import {ConfirmButton, DisconnectButton, SendButton, deletionResult, resendResult} from './actions.js';
 import * as api from './api.js';
 import {addressOf} from './concerns.js';
 import {CountedButton} from './counted.js';
-import {count, duration, moment, some, words} from './format.js';
+import {duration, moment, some, words} from './format.js';
 import {useLive} from './live.js';
+import {Alert} from './parts.js';
 
 /** @typedef {import('./actions.js').Act} Act */
 /**
@@ -52,7 +53,7 @@ export function GroupPage({queue, group, act}) {
           <span class="spacer"></span>
           <${SendButton} queue=${queue} group=${name} act=${change} />`}
       </div>
-      ${error && html`<p class="reason error" role="alert">${error.message}</p>`}
+      ${error && html`<${Alert}>${error.message}<//>`}
       ${refusal && html`<${RefusalAdvice} refusal=${refusal} view=${view} queue=${queue.name} />`}
       ${view?.queue_problem && html`<p class="reason partial">Problem of the queue: ${view.queue_problem}</p>`}
       ${view?.warnings.map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
@@ -168,7 +169,7 @@ function DeadLetters({view, place, act}) {
     <${Row} key=${letter.id} state=${words(letter.reason)} tone="error" subject=${letter.topic} payload=${preview(letter)}
             facts=${[`stored ${moment(letter.time, true)}`, letter.detail]}>
       <${ConfirmButton} label="Resend" title=${`Resend ${letter.topic}?`} action="Resend"
-                        onConfirm=${() => act(() => api.resend(place, {id: letter.id}), ({resent}) => `${count(resent)} resent.`)}>
+                        onConfirm=${() => act(() => api.resend(place, {id: letter.id}), resendResult)}>
         <p>The message is added to the end of the backlog.</p>
       <//>
     <//>`);

@@ -6,6 +6,7 @@ import {LISTENER, fieldsOf, problemsOf} from './draft.js';
 import {ItemForm} from './form.js';
 import {count} from './format.js';
 import {useLive} from './live.js';
+import {Alert} from './parts.js';
 
 /** @typedef {import('./access.js').ListenerSettings} ListenerSettings */
 /** @typedef {import('./access.js').Rule} Rule */
@@ -82,7 +83,7 @@ function Users({users, before, readOnly, unfinished, hold, onChange}) {
           <button>${Object.hasOwn(users, name) ? 'Change password' : 'Add user'}</button>
         </div>
         <p class="hint">Only a hash of the password is saved. Type an existing name to find that user, or to change its password.</p>
-        ${failure && html`<p class="reason error" role="alert">${failure}</p>`}
+        ${failure && html`<${Alert}>${failure}<//>`}
         <ul class="users">
           ${matching.slice(0, SHOWN_USERS).map(user => html`
             <li key=${user}>${user} ${isChanged(user) && html`<span class="pill partial">unsaved</span>`}

@@ -4,6 +4,7 @@ import * as api from './api.js';
 import {addressOf} from './concerns.js';
 import {count, duration} from './format.js';
 import {useLive} from './live.js';
+import {Alert} from './parts.js';
 
 /** @typedef {{group: string, messages: number, oldest_age_ms: number, consumers: number}} Group */
 /** @typedef {{data: Group[], meta: {hasnext: boolean, cursor?: string}}} Page */
@@ -54,7 +55,7 @@ export function MessageGroups({queue}) {
         <button type="button" disabled=${cursors.current.length === 0} onClick=${() => turnTo(cursors.current.slice(0, -1))}>Previous</button>
         <button type="button" disabled=${!page?.meta.hasnext} onClick=${() => turnTo([...cursors.current, page?.meta.cursor])}>Next</button>
       </form>
-      ${error && html`<p class="problem" role="alert">${error.message}</p>`}
+      ${error && html`<${Alert}>${error.message}<//>`}
       ${page?.data.length === 0 && html`<p class="muted">No matching group has a backlog. Enter a whole name and press Open to see any group.</p>`}
       ${page && page.data.length > 0 && html`
         <table class="compact" aria-label="Groups with a backlog">

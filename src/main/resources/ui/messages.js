@@ -1,9 +1,10 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
-import {ConfirmButton, deletionResult} from './actions.js';
+import {ConfirmButton, deletionResult, resendResult} from './actions.js';
 import * as api from './api.js';
 import {ImportButton, RemoveButton, download} from './carry.js';
 import {CountedButton, inSteps} from './counted.js';
-import {bytes, count, moment, some, words} from './format.js';
+import {bytes, exact, moment, some, words} from './format.js';
+import {Alert} from './parts.js';
 
 const PREVIEW_LENGTH = 200;
 const PAGE_SIZE = 50;
@@ -31,6 +32,8 @@ export function Messages({place, queued, dead, cancellable, act}) {
   const empty = {waiting: queued === 0, dead: dead === 0, all: false}[state];
   const {found, failure} = useSearch(place, open && search, empty);
   const messages = empty ? [] : found?.messages ?? [];
+  // Until the user searches, the fields promise another selection than the list has.
+  const unapplied = JSON.stringify(filterOf(form)) !== JSON.stringify(filter);
 
   const show = next => setSearch({state: next, filter: filterOf(form), rows: PAGE_SIZE});
   const field = key => ({value: form[key], onInput: event => setForm({...form, [key]: event.target.value})});
@@ -42,7 +45,7 @@ export function Messages({place, queued, dead, cancellable, act}) {
   return html`
     <details class="card settings messages" open=${open} onToggle=${event => setOpen(event.target.open)}>
       <summary><h2>Messages</h2>${' '}
-        <span class="muted">${count(queued)} queued${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
+        <span class="muted">${exact(queued)} queued${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
       <div class="filters">
         <div class="chips" role="group" aria-label="Message state">
           ${Object.entries(KINDS).map(([kind, label]) => html`
@@ -60,15 +63,17 @@ export function Messages({place, queued, dead, cancellable, act}) {
         <label>Arrived before <input type="datetime-local" ...${field('to')} /></label>
         <button>Search</button>
       </form>
-      ${failure && html`<p class="reason" role="alert">${failure}</p>`}
+      ${failure && html`<${Alert}>${failure}<//>`}
       ${found?.notice && html`<p class="muted">${found.notice}</p>`}
       ${found && !found.searching && messages.length === 0 && html`
-        <p class="muted">No messages.${state !== 'all' && ` Choose "${KINDS.all}" to search the other states too.`}</p>`}
+        <p class="muted">No messages.${state !== 'all' && ` Choose "${KINDS.all}" to search the other states too.`}
+          ${found.hints.map(hint => ` ${hint}`)}</p>`}
       ${messages.length > 0 && html`
         <div class="filters">
-          <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable} act=${change} />
-          <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
-          ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}
+          ${unapplied ? html`<span class="scarce" role="status">The list does not show this filter yet. Press Search.</span>` : html`
+            <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable} act=${change} />
+            <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
+            ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}`}
         </div>
         <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
       <ul>
@@ -107,12 +112,13 @@ function useSearch(place, search, empty) {
     let timer;
     let ended = !search;
     const load = async first => {
-      let found = {messages: []};
+      let found = {messages: [], hints: []};
       do {
         const query = {state: search.state, ...search.filter, limit: search.rows - found.messages.length};
         const page = await api.messages(place, {...query, ...found.cursor && {cursor: found.cursor}});
         const messages = [...found.messages, ...page.messages];
-        found = {...page, key, messages, searching: Boolean(page.cursor) && messages.length < search.rows};
+        const hints = [...new Set([...found.hints, ...page.hints ?? []])];
+        found = {...page, key, messages, hints, searching: Boolean(page.cursor) && messages.length < search.rows};
         if (!ended && (first || !found.searching)) {
           setAnswer(found);
           setFailure(null);
@@ -147,12 +153,17 @@ function Actions({place, selection, cancellable, act}) {
   if (state === 'all') {
     return null;
   }
-  const matching = filter.topic && filter.topic !== '#' ? ` matching ${filter.topic}` : '';
+  const matching = [
+    filter.topic && filter.topic !== '#' && ` matching ${filter.topic}`,
+    filter.contains && ` containing "${filter.contains}"`,
+    filter.from && ` from ${moment(filter.from)}`,
+    filter.to && ` before ${moment(filter.to)}`,
+  ].filter(part => part).join('');
   const ask = (verb, props, text) => id
     ? html`<${ConfirmButton} label=${verb} title=${`${verb} 1 message?`} ...${props} onConfirm=${() => props.onConfirm(selection)}>${text}<//>`
     : html`<${CountedButton} label=${`${verb} all`} place=${place} selection=${selection} ...${props}
                              title=${number => `${verb} ${some(number, 'message')}${matching}?`}>${text}<//>`;
-  const resend = which => act(() => inSteps(step => api.resend(place, {...which, ...step})), result => `${count(result.resent)} resent.`);
+  const resend = which => act(() => inSteps(step => api.resend(place, {...which, ...step})), resendResult);
   const remove = which => {
     setInflight(false);
     const cancel = () => api.deleteMessages(place, {...which, inflight});
@@ -173,7 +184,10 @@ function stateOf({state, reason, detail, delivered_at: delivered}) {
   if (state === 'dead') {
     return `${words(reason)}: ${detail}`;
   }
-  return delivered ? `Delivered ${moment(delivered, true)}` : STATES[state];
+  if (delivered) {
+    return `${detail ? 'Sent, unconfirmed' : 'Delivered'} ${moment(delivered, true)}`;
+  }
+  return detail ? `${STATES[state]}: ${detail}` : STATES[state];
 }
 
 function Message({message, showsState, children}) {
@@ -187,7 +201,7 @@ function Message({message, showsState, children}) {
           <samp>${redacted ? '(hidden)' : encoding === 'base64' ? '(binary)' : payload.slice(0, PREVIEW_LENGTH) || '(empty)'}</samp>
           <span>${bytes(size)}</span>
           <span><span class="unit">QoS </span>${qos}${retain && ', retained'}</span>
-          ${(showsState || state === 'dead') && html`
+          ${(showsState || state === 'dead' || message.detail) && html`
             <span class=${`why ${state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}
           ${state !== 'dead' && attempts > 1 && html`<span class="why dead">${attempts} attempts</span>`}</summary>
         ${redacted ? html`<p class="muted">This account may not read payloads, user properties or correlation data.</p>`

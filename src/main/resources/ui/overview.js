@@ -1,5 +1,4 @@
-import {html, useEffect, useState} from './vendor/preact-htm.js';
-import * as api from './api.js';
+import {html, useEffect} from './vendor/preact-htm.js';
 import {STATES, addressOf, ofBridge, state} from './concerns.js';
 import {LOCAL} from './draft.js';
 import {dropsOf} from './drops.js';
@@ -7,7 +6,8 @@ import {FirstRun} from './first.js';
 import {bytes, count, distance, duration, percent, rate, some} from './format.js';
 import {top, waiting} from './history.js';
 import {flow, List, MUCH, SortBy, SPARK} from './list.js';
-import {Confirm, Fill, Sparkline, StatusGlyph} from './parts.js';
+import {Orphans} from './orphans.js';
+import {Fill, Sparkline, StatusGlyph} from './parts.js';
 import {Troubles} from './troubles.js';
 import {useWay, Way} from './way.js';
 
@@ -41,7 +41,7 @@ export function Overview({data, active, history, concerns, view, setView, act}) 
         <${List} kind="bridge" items=${found.filter(bridge => view.state === null || state(bridge) === view.state)}
                  columns=${columns} view=${view} setView=${setView} usual=${byUrgency} groupOf=${endOf}
                  row=${bridge => row(bridge, active)} />`}`}
-    ${orphans.length > 0 && html`<${Orphans} orphans=${orphans} act=${act} />`}`;
+    ${orphans.length > 0 && html`<${Orphans} orphans=${orphans} bridges=${bridges} act=${act} />`}`;
 }
 
 function columnsOf(bridges, history, active) {
@@ -162,35 +162,4 @@ function Filters({bridges, columns, view, setView}) {
         <button class="chip running" aria-pressed=${view.grouped} onClick=${() => setView({...view, grouped: !view.grouped})}>By remote</button>`}
       <${SortBy} columns=${columns} view=${view} setView=${setView} />
     </div>`;
-}
-
-function Orphans({orphans, act}) {
-  const [asked, setAsked] = useState(null);
-  const [number, setNumber] = useState(null);
-  useEffect(() => {
-    setNumber(null);
-    if (asked !== null) {
-      api.countOrphans(asked).then(({messages, kept_messages: kept}) =>
-        setNumber(some(messages, 'message') + (kept > 0 ? ` and ${some(kept, 'delivered message')} kept for a replay` : '')), failure => setNumber(`an unknown number of messages (${failure.message})`));
-    }
-  }, [asked]);
-  return html`
-    <section class="card orphans">
-      <h2>Orphaned queues</h2>
-      <p>These queues belong to no configured bridge. To recover one, set a bridge's renamed_from to its name.</p>
-      <ul>
-        ${orphans.map(orphan => html`
-          <li key=${orphan.directory}>
-            <strong>${orphan.bridge}</strong>
-            <code>${orphan.directory}</code>
-            <span>${bytes(orphan.disk_bytes)}</span>
-            <button class="plain change" onClick=${() => setAsked(orphan.bridge)}>Delete …</button>
-          </li>`)}
-      </ul>
-      <${Confirm} open=${asked !== null} title=${`Delete the queue of ${asked}?`} action="Delete permanently" danger
-                  onClose=${() => setAsked(null)}
-                  onConfirm=${() => act(() => api.purge(asked), `The queue of ${asked} was deleted.`)}>
-        <p>This deletes <b>${number ?? '…'}</b>. This cannot be undone.</p>
-      <//>
-    </section>`;
 }

@@ -68,8 +68,21 @@ export function Fill({part, all, label}) {
     </span>`;
 }
 
-/** Asks before it acts. Enter and Escape do what one expects. */
-export function Confirm({open, title, children, action, danger, dismiss = 'Cancel', onConfirm, onClose}) {
+/** The one way to show an error. It sticks to the edge of the screen, or of its dialog, wherever that is scrolled to. */
+export function Alert({children}) {
+  return html`<div class="banner bad alert" role="alert" tabindex="-1">${children}</div>`;
+}
+
+const GUARD_MILLIS = 800;
+
+/**
+ * The one way to ask before an action. Enter and Escape do what one expects. A tap counts only once the question has been
+ * on the screen for a moment, so that a repeated tap on what lay beneath it confirms nothing.
+ *
+ * @param ready false while the user lacks what the decision needs, such as a count
+ * @param problem shown as an error; it restarts that moment
+ */
+export function Confirm({open, title, children, action, danger, dismiss = 'Cancel', ready = true, problem, onConfirm, onClose}) {
   const dialog = useRef(null);
   useLayoutEffect(() => {
     if (open && !dialog.current.open) {
@@ -78,14 +91,22 @@ export function Confirm({open, title, children, action, danger, dismiss = 'Cance
       dialog.current.close();
     }
   }, [open]);
+  const guard = useRef(null);
+  const ignoreTaps = () => guard.current = dialog.current.firstElementChild.animate({pointerEvents: ['none', 'none']}, GUARD_MILLIS);
+  useLayoutEffect(() => {
+    if (open) {
+      ignoreTaps();
+    }
+  }, [open, problem]);
   return html`
-    <dialog ref=${dialog} onClose=${onClose} aria-label=${title}>
+    <dialog ref=${dialog} onClose=${onClose} aria-label=${title} onPointerDown=${() => guard.current?.playState === 'running' && ignoreTaps()}>
       <form method="dialog" onSubmit=${onConfirm}>
         <h2>${title}</h2>
         <div class="prose">${children}</div>
+        ${problem && html`<${Alert}>${problem}<//>`}
         <div class="actions">
           <button type="button" class="plain" onClick=${onClose}>${dismiss}</button>
-          <button class=${danger ? 'danger' : 'primary'}>${action}</button>
+          <button class=${danger ? 'danger' : 'primary'} disabled=${!ready}>${action}</button>
         </div>
       </form>
     </dialog>`;

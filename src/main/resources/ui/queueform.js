@@ -1,7 +1,8 @@
 import {html, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {useFocusOnRefusal} from './focus.js';
-import {Confirm} from './parts.js';
+import {Alert} from './parts.js';
+import {ConfirmPlan} from './plan.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'outcome_queue', 'source'];
@@ -62,14 +63,16 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
     }
     onSaved(saved.name, saved.warnings ?? []);
   };
+  const preview = async () => existing ? api.previewQueue(queue.name, edits) : {};
   const submit = event => {
     event.preventDefault();
     attempt(async () => {
-      const {losses = []} = existing ? await api.previewQueue(queue.name, edits) : {};
+      const {losses = []} = await preview();
       const missing = [...new Set([edits.outcome_queue, edits.dead_letter_queue])]
-        .filter(name => name && !queues.some(one => one.name === name || one.renamed_from === name));
-      if (losses.length + missing.length > 0) {
-        setAsked({losses, missing, created: missing});
+        .filter(name => name && !queues.some(one => one.name === name || one.former_names?.includes(name)));
+      const renamed = queues.find(one => one.former_names?.includes(edits.name))?.name;
+      if (losses.length + missing.length > 0 || renamed) {
+        setAsked({losses, missing, created: missing, renamed, name: edits.name});
       } else {
         await save([]);
       }
@@ -91,31 +94,36 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
           <summary>Limits, dispatching and dead letters</summary>
           ${inputs(fields.filter(({key}) => !MAIN.test(key)))}
         </details>
-        ${refusal && html`<p class="problem" role="alert" tabindex="-1">${refusal.message}</p>`}
+        ${refusal && html`<${Alert}>${refusal.message}<//>`}
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>Cancel</button>
           <button class="primary" disabled=${saving}>${saving ? 'Saving …' : existing ? 'Save' : 'Create queue'}</button>
         </div>
       </form>
     </dialog>
-    ${asked && html`<${Consequences} asked=${asked} setAsked=${setAsked} onConfirm=${() => attempt(() => save(asked.created))} />`}`;
+    ${asked && html`<${Consequences} asked=${asked} setAsked=${setAsked} preview=${preview} save=${() => attempt(() => save(asked.created))} />`}`;
 }
 
-/** Asks before a save drops messages, or names a queue that does not exist. */
-function Consequences({asked, setAsked, onConfirm}) {
-  const {losses, missing, created} = asked;
-  const drops = losses.length > 0;
+/** Asks before a save drops messages, names a queue that does not exist, or takes the consumers of a renamed queue. */
+function Consequences({asked, setAsked, preview, save}) {
+  const {missing, created, renamed} = asked;
   const choose = (name, wanted) => setAsked({...asked, created: wanted ? [...created, name] : created.filter(other => other !== name)});
-  return html`
-    <${Confirm} open danger=${drops} title=${drops ? 'This change removes messages' : 'A queue is missing'}
-                action=${drops ? 'Save and remove them' : 'Continue'} onClose=${() => setAsked(null)} onConfirm=${onConfirm}>
+  const question = renamed ? `Take over the subscribers of ${renamed}?` : 'A queue is missing';
+  const describe = ({losses = []}) => ({
+    title: losses.length > 0 ? 'This change removes messages' : question,
+    action: losses.length > 0 ? 'Save and remove them' : 'Continue',
+    danger: losses.length > 0 || Boolean(renamed),
+    children: html`
       ${losses.map(loss => html`<p key=${loss} class="problem">${loss}.</p>`)}
+      ${renamed && html`<p class="problem">${renamed} was named ${asked.name}. Subscriptions and ACL rules with $queue/${asked.name} will mean
+        ${' '}the new queue, so those clients no longer receive the messages of ${renamed}.</p>`}
       ${missing.map(name => html`
         <label key=${name} class="switch">
           <input type="checkbox" checked=${created.includes(name)} onChange=${event => choose(name, event.target.checked)} />
           Create the queue ${name}, which does not exist
-        </label>`)}
-    <//>`;
+        </label>`)}`,
+  });
+  return html`<${ConfirmPlan} plan=${asked} preview=${preview} save=${save} describe=${describe} onClose=${() => setAsked(null)} />`;
 }
 
 /** The part of a refusal that concerns one setting. The service writes "key: problem; other_key: problem". */

@@ -34,6 +34,8 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
     return html`<p class="nothing card">${error?.message ?? 'Loading …'}</p>`;
   }
   const queue = queues.find(one => one.name === name);
+  // The dialog follows the counts while it is open.
+  const doomed = queues.find(one => one.name === asked?.name) ?? asked;
   if (queue && group !== undefined) {
     return html`<${GroupPage} key=${`${name}/${group}`} queue=${queue} group=${group} act=${change} />`;
   }
@@ -66,8 +68,8 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
                   change(() => api.deleteQueue(asked.name), `${asked.name} was deleted.`);
                   location.hash = '#/queues';
                 }}>
-      <p>This deletes <b>${some(asked?.stats.messages ?? 0, 'message')}</b>${asked?.stats.dead_letters > 0 && html`${' and '}
-        <b>${some(asked.stats.dead_letters, 'dead letter')}</b>`}. Subscriptions stay pending until a queue of this name exists again.</p>
+      <p>This deletes <b>${some(doomed?.stats.messages ?? 0, 'message')}</b>${doomed?.stats.dead_letters > 0 && html`${' and '}
+        <b>${some(doomed.stats.dead_letters, 'dead letter')}</b>`}. Subscriptions stay pending until a queue of this name exists again.</p>
       <${Dependents} name=${asked?.name} queues=${queues} />
     <//>`;
 }

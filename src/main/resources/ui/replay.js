@@ -3,7 +3,7 @@ import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, some} from './format.js';
 import {useLive} from './live.js';
-import {Confirm} from './parts.js';
+import {Alert, Confirm} from './parts.js';
 
 /** @typedef {{from: string, to: string, topic: string}} Range */
 /** @typedef {{range: Range, messages: number, bytes: number, incomplete_before: ?string, cursor: string}} Preview */
@@ -45,7 +45,7 @@ function Kept({name}) {
   const problem = (refusal ?? error)?.message ?? status?.problem;
   const active = ['counting', 'sending'].includes(status?.replay?.state ?? '');
   return html`
-    ${problem && html`<p class="reason error" role="alert">${problem}</p>`}
+    ${problem && html`<${Alert}>${problem}<//>`}
     ${status?.enabled === false && html`<p class="muted">This bridge keeps no delivered messages. Set <code>queue.keep_delivered</code>, for example to <code>24h</code>.</p>`}
     ${status?.enabled && html`
       <p class="muted">${some(status.kept_messages, 'delivered message')} kept (${bytes(status.kept_bytes)})${status.kept_since && `, since ${shownTime(status.kept_since)}`}.</p>

@@ -3,6 +3,7 @@ import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, duration, percent, some} from './format.js';
 import {useLive} from './live.js';
+import {Alert} from './parts.js';
 
 /** @typedef {{node: string, reason: string}} FailedNode */
 /** @typedef {{topic: string, messages: number, bytes: number}} Topic */
@@ -37,7 +38,7 @@ export function Traffic({name}) {
 /** @param {{error: ?Error, failed?: FailedNode[]}} props */
 function Problems({error, failed = []}) {
   return html`
-    ${error && html`<p class="reason error" role="alert">${error.message}</p>`}
+    ${error && html`<${Alert}>${error.message}<//>`}
     ${failed.map(({node, reason}) => html`<p key=${node} class="reason partial">The traffic of ${node} is missing: ${reason}.</p>`)}`;
 }
 

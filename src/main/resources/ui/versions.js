@@ -1,8 +1,9 @@
 import {html, useCallback, useEffect, useState} from './vendor/preact-htm.js';
 import {keyOf} from './draft.js';
 import * as api from './api.js';
-import {moment} from './format.js';
-import {Confirm} from './parts.js';
+import {moment, some} from './format.js';
+import {Alert} from './parts.js';
+import {ConfirmPlan} from './plan.js';
 
 /** What the configuration was before, how it differed, and who changed what. */
 export function Versions({config, bridges, plan: Plan, done}) {
@@ -28,30 +29,41 @@ export function Versions({config, bridges, plan: Plan, done}) {
     });
   }, [base]);
 
-  const goBack = version => attempt(async () => {
-    const change = await api.goBack(version, base.tag);
+  const offer = (version, until) => attempt(async () => {
+    const [change, {differences}] = await Promise.all([api.goBack(version, base.tag, true), api.version(version)]);
+    setPlanned({version, until, change, differences});
+  });
+  const restore = async () => {
+    await api.goBack(planned.version, base.tag);
     await load();
     setShown(null);
-    done(`Version ${version} restored as configuration ${change.generation}.`);
+    done(`The configuration from before ${moment(planned.until, true)} is active again.`);
+  };
+  const describe = change => ({
+    title: `Restore the configuration from before ${moment(planned.until, true)}?`, action: 'Restore',
+    danger: config.changed
+      || ['losses', 'disabled', 'users_added', 'passwords_changed', 'access_gained', 'access_lost'].some(list => change[list]?.length > 0),
+    children: html`
+      ${config.changed && html`<p class="problem">This discards your unsaved changes.</p>`}
+      <${Plan} change=${change} bridges=${bridges} source=${base.source}><${Differences} differences=${planned.differences} /><//>`,
   });
 
   return html`
-    ${failure && html`<div class="banner bad" role="alert"><strong>Request failed.</strong> <span>${failure}</span></div>`}
+    ${failure && html`<${Alert}><strong>Request failed.</strong> <span>${failure}</span><//>`}
     <section class="card settings versions">
-      <h2>Configuration versions</h2>
+      <h2>Earlier configurations</h2>
       ${found.versions.length === 0 && html`<p class="muted">No earlier versions. One is kept each time you save.</p>`}
+      ${found.versions.length > 0 && html`<p class="muted">The active configuration is not listed. Restoring one keeps the active one here.</p>`}
       <ul>
-        ${found.versions.map(({version, until}) => html`
-          <li key=${version}>
+        ${found.versions.map(({version, until}, index) => html`
+          <li key=${version} data-version=${version}>
             <div class="title">
-              <strong>Version ${version}</strong> <span class="muted">until ${moment(until)}</span>
+              <strong>Before the change at ${moment(until, true)}</strong> <span class="muted">${some(index + 1, 'change')} ago</span>
               <span class="spacer"></span>
               <button aria-expanded=${shown?.version === version}
                       onClick=${() => shown?.version === version ? setShown(null) : attempt(async () => setShown(await api.version(version)))}>
                 Differences</button>
-              ${!readOnly && html`
-                <button onClick=${() => attempt(async () => setPlanned({version, change: await api.goBack(version, base.tag, true)}))}>
-                  Restore …</button>`}
+              ${!readOnly && html`<button onClick=${() => offer(version, until)}>Restore …</button>`}
             </div>
             ${shown?.version === version && html`<${Differences} differences=${shown.differences} />`}
           </li>`)}
@@ -66,12 +78,9 @@ export function Versions({config, bridges, plan: Plan, done}) {
             <span class="muted">from ${from}</span></li>`)}
       </ul>
     </section>
-    <${Confirm} open=${planned !== null} title=${`Restore version ${planned?.version}?`}
-                danger=${config.changed || ['disabled', 'users_added', 'passwords_changed', 'access_gained', 'access_lost'].some(list => planned?.change[list]?.length > 0)}
-                action="Restore" onClose=${() => setPlanned(null)} onConfirm=${() => goBack(planned.version)}>
-      ${config.changed && html`<p class="problem">This discards your unsaved changes.</p>`}
-      ${planned && html`<${Plan} change=${planned.change} bridges=${bridges} source=${base.source} />`}
-    <//>`;
+    ${planned && html`
+      <${ConfirmPlan} plan=${planned.change} preview=${() => api.goBack(planned.version, base.tag, true)} save=${restore} describe=${describe}
+                      onClose=${() => setPlanned(null)} />`}`;
 }
 
 function Differences({differences}) {

@@ -1,0 +1,278 @@
+// Screens on which a user decides. Each scenario sets itself up through the API; a stage yields the address of a broker.
+import assert from 'node:assert/strict';
+import {readFile} from 'node:fs/promises';
+import {address, finish, look, onPhone, page, picture, stage} from './browser.mjs';
+
+const ROOT = `${address}/api/v5`;
+const API = `${ROOT}/plugin_api/emqx_bridge_mqtt_dq`;
+const dialog = page.locator('dialog[open]').last();
+const button = name => page.getByRole('button', {name, exact: true});
+const field = id => page.locator(`[id="${id}"]`);
+const read = async url => (await page.request.get(url)).json();
+const patch = data => send('PATCH', `${API}/config`, data);
+const ofQueue = name => `${ROOT}/queue/${name}/messages`;
+const ofBridge = name => `${API}/bridges/${name}/messages`;
+const backlog = async place => (await read(`${place}/count`)).count;
+const file = (name, text) => ({name, mimeType: 'text/plain', buffer: Buffer.from(text)});
+
+async function send(method, url, data) {
+  const response = await page.request.fetch(url, {method, data});
+  assert.ok(response.ok(), await response.text());
+}
+
+async function open(place) {
+  await page.goto('about:blank');
+  await page.goto(`${address}/ui/#/${place}`);
+}
+
+async function until(condition) {
+  const end = Date.now() + 60_000;
+  while (!await condition()) {
+    assert.ok(Date.now() < end, `${condition} stays false`);
+    await page.waitForTimeout(200);
+  }
+}
+
+const lines = (number, topic, qos = 1) =>
+  `${JSON.stringify({topic, payload: 'x', encoding: 'text', qos, time: new Date().toISOString()})}\n`.repeat(number);
+
+async function fill(place, number, topic, qos) {
+  await until(async () => (await page.request.get(`${place}/count`)).ok());
+  for (let left = number; left > 0; left -= 30_000) {
+    await send('POST', `${place}/import`, Buffer.from(lines(Math.min(left, 30_000), topic, qos)));
+  }
+}
+
+const createQueue = (name, settings) => send('POST', `${ROOT}/queues`, {name, topic_filter: `${name}/#`, source: 'listener', is_lastvalue: false, ...settings});
+const createBridge = (name, settings) => patch({bridges: {[name]: {source: 'listener', remote: 'away', filter_topic: `${name}/#`, ...settings}}});
+
+async function openMessages(place) {
+  await open(place);
+  await page.locator('.messages').getByRole('heading', {name: 'Messages'}).click();
+}
+
+async function editAsText(change) {
+  await open('config/text');
+  const text = page.getByLabel('The configuration as JSON');
+  const tree = JSON.parse(await text.inputValue());
+  change(tree);
+  await text.evaluate((area, value) => {
+    area.value = value;
+    area.dispatchEvent(new Event('input'));
+  }, JSON.stringify(tree, null, 2));
+}
+
+const scenarios = {
+  async firstBridgeAsksBeforeItAdoptsABacklog(broker) {
+    await fill(ofBridge('to-cloud'), 7, 'devices/1');
+    await patch({bridges: {'to-cloud': null}});
+    await open('');
+    await field('first-remote').fill('cloud');
+    await field('first-server').fill(broker);
+    await field('first-filter_topic').fill('devices/#');
+    await button('Create bridge and send a test message').click();
+    await dialog.getByText('with 7 messages').waitFor();
+    await picture('adoption');
+    await button('Back').click();
+    assert.equal((await read(`${API}/orphans/to-cloud`)).messages, 7);
+  },
+
+  async firstBridgeKeepsItsDraftThroughAReload() {
+    await patch({bridges: {'to-cloud': null}});
+    await open('');
+    await field('first-filter_topic').fill('plant/#');
+    await field('first-password').fill('s3cret');
+    await page.reload();
+    assert.equal(await field('first-filter_topic').inputValue(), 'plant/#');
+    assert.doesNotMatch(await page.evaluate(() => JSON.stringify(sessionStorage)), /s3cret/);
+  },
+
+  async aFilterThatIsOnlyTypedAllowsNoDeletion() {
+    await createQueue('typed');
+    await fill(ofQueue('typed'), 3, 'typed/keep');
+    await fill(ofQueue('typed'), 2, 'typed/drop');
+    await openMessages('queues/typed');
+    await button('Delete all …').waitFor();
+    await page.getByLabel('Topic filter').fill('typed/drop');
+    await button('Delete all …').waitFor({state: 'detached'});
+    await button('Search').click();
+    await button('Delete all …').click();
+    await page.getByRole('dialog', {name: 'Delete 2 messages matching typed/drop?'}).getByRole('button', {name: 'Delete permanently'}).click();
+    await page.getByText('2 deleted.').waitFor();
+    assert.equal(await backlog(ofQueue('typed')), 3);
+  },
+
+  async aDeletionHasItsExactCount() {
+    await createQueue('large');
+    await fill(ofQueue('large'), 100_123, 'large/a');
+    await openMessages('queues/large');
+    await button('Delete all …').click();
+    await page.getByRole('dialog', {name: 'Delete 100,123 messages?'}).waitFor();
+  },
+
+  async aRepeatedTapSavesNothing() {
+    await createBridge('tapped');
+    await editAsText(tree => tree.bridges.tapped.max_inflight = 7);
+    await onPhone(async () => {
+      // What a tap on Save would hit in the moment in which the dialog appears.
+      const hit = page.evaluate(() => new Promise(resolve => new MutationObserver((changes, observer) => {
+        const save = document.querySelector('dialog[open] .actions :last-child');
+        if (save) {
+          observer.disconnect();
+          const {x, y, width, height} = save.getBoundingClientRect();
+          resolve(document.elementFromPoint(x + width / 2, y + height / 2).tagName);
+        }
+      }).observe(document.body, {subtree: true, childList: true, attributes: true})));
+      await button('Review …').click();
+      assert.equal(await hit, 'DIALOG');
+      await button('Save').click();
+      await page.getByText(/^Saved/).waitFor();
+    });
+  },
+
+  async aConflictIsOnScreenAndKeepsBothRules() {
+    const rule = name => ({allow: true, topics: [`$queue/${name}/#`]});
+    await editAsText(tree => tree.listener.rules.push(rule('mine')));
+    await page.setViewportSize({width: 390, height: 400});
+    await page.evaluate(() => scrollTo(0, document.querySelector('textarea').offsetTop + 100));
+    await patch({listener: {rules: [rule('before'), rule('theirs')]}});
+    const keep = button('Reload and keep my changes');
+    await keep.waitFor();
+    const {y} = await keep.boundingBox();
+    await page.setViewportSize({width: 1280, height: 900});
+    await keep.click();
+    await keep.waitFor({state: 'detached'});
+    await button('Review …').click();
+    await button('Save').click();
+    await page.getByText(/^Saved/).waitFor();
+    const {rules} = (await read(`${API}/config`)).queues.listener;
+    assert.deepEqual(rules.flatMap(one => one.topics).sort(), ['$queue/before/#', '$queue/mine/#', '$queue/theirs/#']);
+    assert.ok(y >= 0, `the conflict was ${-y} pixels above the screen`);
+  },
+
+  async aGrownLossIsConfirmedAgain() {
+    await createQueue('limited');
+    await fill(ofQueue('limited'), 12, 'limited/a');
+    await open('queues/limited');
+    await button('Edit …').click();
+    await field('queue-limits.max_message_count').fill('10');
+    await button('Save').click();
+    await dialog.getByText('about 2 of its 12').waitFor();
+    await fill(ofQueue('limited'), 200, 'limited/a');
+    await button('Save and remove them').click();
+    await dialog.getByText('about 202 of its 212').waitFor();
+    await picture('grown');
+    assert.equal(await backlog(ofQueue('limited')), 212);
+    await button('Save and remove them').click();
+    await until(async () => await backlog(ofQueue('limited')) === 10);
+  },
+
+  async aRuleWithAFormerNameStillAllowsConsumers() {
+    await createQueue('before');
+    await fill(ofQueue('before'), 1, 'before/a');
+    await send('POST', `${ROOT}/queue/before/rename?to=after`);
+    await open('queues/after');
+    await page.locator('pre', {hasText: '$queue/before'}).first().waitFor();
+    assert.equal(await page.getByText('No client may consume').count(), 0);
+  },
+
+  async takingAFormerNameIsConfirmed() {
+    await open('queues');
+    await button('New queue …').click();
+    await field('queue-name').fill('before');
+    await field('queue-topic_filter').fill('other/#');
+    await button('Create queue').click();
+    await page.getByRole('dialog', {name: 'Take over the subscribers of after?'}).waitFor();
+  },
+
+  async aDeniedMessageIsNotShownAsDelivered() {
+    await createBridge('denied', {remote: 'cloud', subscriber_wait_s: 0, queue: {keep_delivered: '1h'}});
+    await fill(ofBridge('denied'), 1, 'denied/zero', 0);
+    await openMessages('bridges/denied');
+    await button('All').click();
+    await page.locator('.messages li', {hasText: /denied\/zero.*Sent, unconfirmed/s}).waitFor();
+    await fill(ofBridge('denied'), 1, 'denied/one', 1);
+    await page.locator('.messages li', {hasText: /denied\/one.*not authorized/is}).waitFor();
+    await picture('denied');
+  },
+
+  async aRemovalNamesWhatLeftMeanwhile() {
+    await createQueue('carried');
+    await fill(ofQueue('carried'), 3, 'carried/a');
+    await fill(ofQueue('carried'), 2, 'carried/b');
+    await openMessages('queues/carried');
+    const [download] = await Promise.all([page.waitForEvent('download'), button('Download and remove …').click()]);
+    const chosen = page.getByLabel('Downloaded file');
+    await chosen.setInputFiles(file(download.suggestedFilename(), await readFile(await download.path(), 'utf8')));
+    await page.waitForFunction(input => input.validationMessage === '', await chosen.elementHandle());
+    await send('DELETE', `${ofQueue('carried')}?topic=carried/b`);
+    await button('Remove').click();
+    await page.getByText('3 removed. 2 were delivered or dropped meanwhile.').waitFor();
+  },
+
+  async anImportHasAPreviewAndRemembersItsLine() {
+    await createQueue('narrow', {limits: {max_message_count: 3}});
+    await openMessages('queues/narrow');
+    const five = file('five.ndjson', lines(5, 'narrow/a'));
+    await button('Import …').click();
+    await page.getByLabel('Export file').setInputFiles(five);
+    await dialog.getByText(/5 messages, received from/).waitFor();
+    assert.equal(await backlog(ofQueue('narrow')), 0);
+    await button('Import').click();
+    await dialog.getByText('from line 4').waitFor();
+    await look('import');
+    await button('Cancel').click();
+    await page.getByText('continue from line 4').waitFor();
+    await send('DELETE', `${ofQueue('narrow')}?topic=%23`);
+    await button('Import …').click();
+    await page.getByLabel('Export file').setInputFiles(five);
+    await button('Import').click();
+    await page.getByText('2 imported.').waitFor();
+  },
+
+  async aSetAsideQueueIsRecoveredFromItsRow() {
+    await createBridge('aside');
+    await fill(ofBridge('aside'), 1_250, 'aside/a');
+    await patch({bridges: {aside: {enable: false}}});
+    await open('');
+    await page.locator('.orphans li', {hasText: /aside-disabled.*1,250 messages/s}).getByRole('button', {name: 'Recover …'}).click();
+    await look('recover');
+    await button('Recover').click();
+    await until(async () => await backlog(ofBridge('aside')) === 1_250);
+  },
+
+  async enablingOffersTheRecovery() {
+    await createBridge('again');
+    await fill(ofBridge('again'), 9, 'again/a');
+    await patch({bridges: {again: {enable: false}}});
+    await until(async () => (await read(`${API}/bridges`)).orphans.some(({bridge}) => bridge.startsWith('again')));
+    await editAsText(tree => delete tree.bridges.again.enable);
+    await button('Review …').click();
+    await dialog.getByText('9 messages').waitFor();
+    assert.doesNotMatch(await dialog.innerText(), /keeps its backlog/);
+    await picture('offer');
+    await button('Recover them').click();
+    await dialog.getByText('again recovers').waitFor();
+    await button('Save').click();
+    await until(async () => await backlog(ofBridge('again')) === 9);
+  },
+
+  async aRestoreNamesItsTimeAndItsDifferences() {
+    await createBridge('latest');
+    await open('config/versions');
+    await page.locator('.versions li', {hasText: '1 change ago'}).first().getByRole('button', {name: 'Restore …'}).click();
+    await page.getByRole('dialog', {name: /^Restore the configuration from before /}).locator('dt', {hasText: 'bridges.latest'}).first().waitFor();
+    await picture('restore');
+  },
+};
+
+try {
+  const failures = [];
+  for (const [name, scenario] of Object.entries(scenarios)) {
+    const broker = await stage('decisions');
+    await scenario(broker).catch(failure => failures.push(`${name}: ${failure.message}`));
+  }
+  assert.ok(failures.length === 0, failures.join('\n'));
+} finally {
+  await finish();
+}
