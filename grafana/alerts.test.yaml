@@ -234,14 +234,14 @@ tests:
               description: Raise queue.max_total_bytes (if it is auto, free disk space) now, or the oldest messages will be dropped.
               runbook: docs/reference/alerts.md#mqttdqdiskalmostfull
 
-  - name: drops are told of, a purge is not
+  - name: drops are told of, a deletion is not
     interval: 1m
     input_series:
       - series: mqtt_dq_bridge_drop_reason_total{instance="a", bridge="b", reason="overflow"}
         values: 0x5 5+5x15
       - series: mqtt_dq_bridge_drop_reason_total{instance="a", bridge="b", reason="expired"}
         values: 0x5 1+1x15
-      - series: mqtt_dq_bridge_drop_reason_total{instance="a", bridge="b", reason="purged"}
+      - series: mqtt_dq_bridge_drop_reason_total{instance="a", bridge="b", reason="deleted"}
         values: 0x5 9+9x15
       - series: mqtt_dq_bridge_drop_reason_total{instance="a", bridge="quiet", reason="overflow"}
         values: 7x20

@@ -145,12 +145,12 @@ groups:
       - alert: MqttDqDropped
         # The second term covers drops before the first scrape, such as corruption found at startup.
         expr: |
-          sum by (instance, bridge, reason) (increase(mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|exported|replaced|too_old|offline|topic_interval|late"}[10m])) > 0
-          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|exported|replaced|too_old|offline|topic_interval|late"} unless mqtt_dq_bridge_drop_reason_total offset 10m
+          sum by (instance, bridge, reason) (increase(mqtt_dq_bridge_drop_reason_total{reason!~"overflow|deleted|exported|replaced|too_old|offline|topic_interval|late"}[10m])) > 0
+          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|deleted|exported|replaced|too_old|offline|topic_interval|late"} unless mqtt_dq_bridge_drop_reason_total offset 10m
             unless (mqtt_dq_bridge_drop_reason_total <= on (job, namespace, bridge, reason) group_left
               max by (job, namespace, bridge, reason) (max_over_time(mqtt_dq_bridge_drop_reason_total[1h] offset 10m))
               and on (job, instance) mqtt_dq_engine_available)) > 0
-          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|purged|deleted|exported|replaced|too_old|offline|topic_interval|late"} > 0
+          or sum by (instance, bridge, reason) (mqtt_dq_bridge_drop_reason_total{reason!~"overflow|deleted|exported|replaced|too_old|offline|topic_interval|late"} > 0
             and on (job, instance) emqx_bridge_mqtt_dq_uptime_seconds < 600
             unless on (job, instance) mqtt_dq_engine_available)
         labels:

@@ -4,7 +4,7 @@
 export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step', 'excluded', 'late'];
 
 /** A setting, a publisher or an operator has asked for these. */
-const INTENDED_REASONS = ['expired', 'purged', 'orphaned', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed', 'exported', 'late'];
+const INTENDED_REASONS = ['expired', 'offline', 'topic_interval', 'replaced', 'too_old', 'deleted', 'filter_removed', 'exported', 'late'];
 
 /** @typedef {{name: string, drop: number, drop_by_reason: Record<string, number>, evicted_dead_letters: number}} Bridge */
 /** @typedef {{bridges?: Record<string, {queue?: {dead_letter_bytes?: string | number}}>}} Configuration */

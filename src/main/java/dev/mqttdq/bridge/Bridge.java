@@ -40,6 +40,7 @@ import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StreamKeys;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -424,7 +425,10 @@ final class Bridge implements RunningUnit {
     BridgeSnapshot snapshot(BridgeSettings now) {
         List<List<PartitionSnapshot>> generations = partitions.snapshots();
         List<PartitionSnapshot> all = generations.stream().flatMap(List::stream).toList();
-        long[] limits = BufferSnapshot.limitsOf(all, now.queue().maxTotalBytes());
+        long[] limits = BufferSnapshot.limitsOf(
+                all,
+                now.queue().maxTotalBytes(),
+                now.queue().hasAutomaticLimit() ? context.freeBytes(now) : OptionalLong.empty());
         List<BufferSnapshot> buffers = IntStream.range(0, all.size())
                 .mapToObj(index -> buffer(index, all.get(index), limits[index]))
                 .toList();

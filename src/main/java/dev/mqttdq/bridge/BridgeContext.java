@@ -1,13 +1,16 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.retained.RunningSources;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -35,4 +38,11 @@ record BridgeContext(
         RemoteLinks links,
         RunningSources sources,
         Executor blockingTasks,
-        InstantSource systemClock) {}
+        InstantSource systemClock) {
+
+    /** Of the bridge's volume; empty if the engine has none. */
+    OptionalLong freeBytes(BridgeSettings bridge) {
+        BridgeLogs logs = engine.bridgeLogs();
+        return engine.logs().isRemote() ? OptionalLong.empty() : OptionalLong.of(logs.freeBytes(logs.root(bridge)));
+    }
+}

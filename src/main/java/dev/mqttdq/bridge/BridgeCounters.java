@@ -87,6 +87,7 @@ final class BridgeCounters {
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
+    private volatile long setAside;
 
     BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -147,7 +148,7 @@ final class BridgeCounters {
                 ? Objects.requireNonNull(batches.get()).sent()
                 : queue.publish();
         // A queue at its size or age limit no longer grows, but its drops do.
-        long tooLate = queue.drop(DropReason.TOO_OLD) + queue.drop(DropReason.EXPIRED);
+        long tooLate = queue.drop(DropReason::isOfAge);
         long excess = queued() + queue.drop(DropReason.OVERFLOW) + tooLate;
         publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);
     }
@@ -239,14 +240,20 @@ final class BridgeCounters {
         return queue.enqueue() - queue.dequeue();
     }
 
-    /** The backlog stays in a directory that the bridge no longer uses. */
-    void leftBehind() {
-        queue.settled(Settlement.dropped(DropReason.ORPHANED), queued());
+    /**
+     * @param messages those that are in the queues which the bridge has set aside
+     * @param dropped those that have given way on a full volume since the last call
+     */
+    void updateSetAside(long messages, long dropped) {
+        setAside = messages;
+        // They left the counters when they were set aside, so they enter again, like messages found at a start.
+        queue.enqueued(dropped);
+        queue.settled(Settlement.dropped(DropReason.OVERFLOW), dropped);
     }
 
-    /** The backlog is set aside, because the bridge is disabled. */
-    void purged() {
-        queue.settled(Settlement.dropped(DropReason.PURGED), queued());
+    /** The bridge has a new queue, so no earlier process has sent any of its messages. */
+    void startedEmpty() {
+        retainedOrder.setComplete(true);
     }
 
     /** Combines the given state with the counters. */
@@ -274,7 +281,8 @@ final class BridgeCounters {
                         DropReason.ofBridges().stream().collect(Collectors.toMap(DropReason::label, queue::drop)),
                         retries,
                         arrivalFields.skippedTotal(),
-                        noSubscribers.sum()),
+                        noSubscribers.sum(),
+                        setAside),
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),
@@ -295,6 +303,7 @@ final class BridgeCounters {
 
     void restarted() {
         losses.restart();
+        retainedOrder.setComplete(false);
     }
 
     /** The bridge is no longer configured. */

@@ -1,5 +1,7 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.OpenOrphans.Session;
+import dev.mqttdq.bridge.OpenOrphans.Wanted;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
@@ -10,7 +12,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.egress.retry.StoredSubscribers;
 import dev.mqttdq.ingress.batch.PositionStore;
-import dev.mqttdq.lifecycle.ClosedQueue;
+import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.message.TestMessage;
@@ -20,14 +22,18 @@ import dev.mqttdq.replay.Replays;
 import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.OrphanQueue;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -52,7 +58,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private static final Logger log = LoggerFactory.getLogger(BridgeManager.class);
 
     private final BridgeContext context;
-    private final OrphanDrains drains;
+    private final OpenOrphans openOrphans;
     private final OrphanCopies copies;
     private final TopicMoves moves;
 
@@ -73,7 +79,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 context.network(),
                 times);
         this.context = context;
-        drains = new OrphanDrains(context);
+        openOrphans = new OpenOrphans(context, this::reconcileSoon);
         copies = new OrphanCopies(context);
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
@@ -90,7 +96,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private void addMissing(Configuration configuration, List<ManagedBridge> removed) {
         for (String name : configuration.bridges().keySet()) {
             if (!all().containsKey(name)) {
-                ManagedBridge bridge = new ManagedBridge(name, configuration, context, this::isEnding, this::isCoupled);
+                ManagedBridge bridge = new ManagedBridge(
+                        name, configuration, context, openOrphans, this::isStillOpen, this::isCoupled);
                 removed.forEach(bridge::keepPauseOf);
                 add(bridge);
             }
@@ -99,7 +106,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     protected void follow(Configuration before, Configuration now) {
-        stopDraining();
+        copies.stop();
+        openOrphans.stopDrains();
+        openOrphans.closeNamed(orphan -> now.bridges().values().stream()
+                .anyMatch(bridge -> orphan.equals(bridge.name()) || orphan.equals(bridge.renamedFrom())));
         ConfigurationDiff diff = ConfigurationDiff.between(before, now);
         List<ManagedBridge> removed =
                 named(diff.bridges(ConfigurationDiff.Kind.REMOVED)).toList();
@@ -156,7 +166,74 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                         .filter(orphan -> !isConfigured(orphan.bridge()))
                         .toList();
         undoUnfinishedRenames(removed, brokers);
-        return drains.update(removed, brokers);
+        List<Session> sessions = new ArrayList<>();
+        Map<String, Wanted> wanted = new TreeMap<>();
+        for (OrphanQueue orphan : removed) {
+            for (Session session : sessionsOf(orphan.bridge(), brokers)) {
+                sessions.add(session);
+                wanted.putIfAbsent(orphan.bridge(), new Wanted(orphan.bridge(), orphan.directory(), session));
+            }
+        }
+        // Read before the names, because another instance may set a queue aside meanwhile.
+        for (ManagedBridge bridge : all().values()) {
+            if (!brokers.isEmpty() && bridge.awaitsSettingAside()) {
+                sessions.addAll(sessionsOf(bridge.name(), brokers));
+            }
+        }
+        List<Wanted> setAside = setAsideQueues(brokers, sessions);
+        setAside.forEach(queue -> wanted.putIfAbsent(queue.name(), queue));
+        List<String> unfinished = new ArrayList<>(openOrphans.update(wanted.values()));
+        sessions.forEach(session -> unfinished.add(session.clientId()));
+        deleteEmpty(setAside);
+        return unfinished;
+    }
+
+    private List<Session> sessionsOf(String bridge, List<BrokerSettings> brokers) {
+        return brokers.stream()
+                .flatMap(broker -> LocalSubscription.storedClientId(bridge, broker, context.sessions()).stream()
+                        .map(clientId -> new Session(bridge, broker, clientId)))
+                .toList();
+    }
+
+    /**
+     * The session of a bridge that is still disabled belongs in the newest queue that it has set aside.
+     *
+     * @param sessions receives those sessions
+     */
+    private List<Wanted> setAsideQueues(List<BrokerSettings> brokers, List<Session> sessions) {
+        BridgeLogs logs = context.engine().bridgeLogs();
+        List<String> newestFirst = logs.names().stream()
+                .filter(name -> OrphanQueue.isOfDisabled(name) && !isConfigured(name))
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        List<Wanted> queues = new ArrayList<>();
+        for (String name : newestFirst) {
+            String bridge = OrphanQueue.originalName(name);
+            boolean isTaken =
+                    sessions.stream().anyMatch(session -> session.bridge().equals(bridge));
+            List<Session> own = isTaken || isEnabled(bridge) ? List.of() : sessionsOf(bridge, brokers);
+            logs.find(name).ifPresent(root -> {
+                sessions.addAll(own);
+                queues.add(new Wanted(name, root, own.isEmpty() ? null : own.get(0)));
+            });
+        }
+        return queues;
+    }
+
+    private void deleteEmpty(List<Wanted> setAside) {
+        try {
+            openOrphans.closeEmpty(setAside).forEach(empty -> deleteOrphan(empty.name(), empty.root()));
+        } catch (StorageException e) {
+            log.warn("Cannot delete an empty orphaned queue: {}; retrying", e.getMessage());
+        }
+    }
+
+    private boolean isEnabled(String name) {
+        return all().values().stream().anyMatch(bridge -> bridge.isOrWas(name) && bridge.isWanted());
+    }
+
+    private boolean isStillOpen(LogId directory) {
+        return isEnding(directory) || openOrphans.isClosing(directory);
     }
 
     private boolean isConfigured(String name) {
@@ -207,7 +284,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     protected void stopDraining() {
-        drains.stop();
+        openOrphans.closeNamed(any -> true);
         copies.stop();
     }
 
@@ -343,19 +420,23 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public long orphanedMessages(String bridge) {
-        return countOrphaned(bridge, ClosedQueue::messages);
+        return countOrphaned(
+                bridge,
+                root -> openOrphans.messages(root).orElseGet(() -> {
+                    openOrphans.closeNamed(bridge::equals);
+                    return BridgePartitions.closed(bridge, root, context).messages();
+                }));
     }
 
     @Override
     public long orphanedCopies(String bridge) {
-        return countOrphaned(bridge, ClosedQueue::copies);
+        return countOrphaned(
+                bridge, root -> BridgePartitions.closed(bridge, root, context).copies());
     }
 
-    private long countOrphaned(String bridge, ToLongFunction<ClosedQueue> count) {
+    private long countOrphaned(String bridge, ToLongFunction<LogId> count) {
         AtomicLong messages = new AtomicLong();
-        forOrphans(
-                orphans(bridge),
-                root -> messages.addAndGet(count.applyAsLong(BridgePartitions.closed(bridge, root, context))));
+        forOrphans(orphans(bridge), root -> messages.addAndGet(count.applyAsLong(root)));
         return messages.get();
     }
 
@@ -363,17 +444,25 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     public List<OrphanQueue> purgeOrphans(String bridge) {
         List<OrphanQueue> found = orphans(bridge);
         forOrphans(found, directory -> {
-            context.engine().bridgeLogs().delete(directory);
-            if (!all().containsKey(bridge)) {
-                new StoredSelections(context.engine().catalog()).delete(bridge);
-                copies.forget(bridge);
-                new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
-                StoredSubscribers.delete(context.engine().catalog(), bridge);
-                PositionStore.delete(context.engine().catalog(), bridge);
+            openOrphans.closeNamed(bridge::equals);
+            if (openOrphans.isClosing(directory)) {
+                throw new StorageException(StorageException.Kind.LOCKED, "the queue is still closing; retry later");
             }
-            log.warn("{}: orphaned queue in {} purged by an operator", bridge, directory);
+            deleteOrphan(bridge, directory);
+            log.warn("{}: orphaned queue in {} deleted by an operator", bridge, directory);
         });
         return found;
+    }
+
+    private void deleteOrphan(String bridge, LogId directory) {
+        context.engine().bridgeLogs().delete(directory);
+        if (!all().containsKey(bridge)) {
+            new StoredSelections(context.engine().catalog()).delete(bridge);
+            copies.forget(bridge);
+            new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
+            StoredSubscribers.delete(context.engine().catalog(), bridge);
+            PositionStore.delete(context.engine().catalog(), bridge);
+        }
     }
 
     private List<OrphanQueue> orphans(String bridge) {
@@ -394,15 +483,13 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                         StorageException.Kind.LOCKED,
                         "the bridge may still be configured at another instance; retry when all have the same configuration");
             }
-            stopDraining();
-            if (copies.isNeeded()) {
-                // Resumes the expiry after the action.
-                reconcileSoon();
-            }
+            copies.stop();
+            // Opens again what is closed for the action.
+            reconcileSoon();
             List<LogId> inUse = inUse();
             orphans.stream()
                     .map(OrphanQueue::directory)
-                    .filter(directory -> !inUse.contains(directory) && !isEnding(directory))
+                    .filter(directory -> !inUse.contains(directory) && !isStillOpen(directory))
                     .forEach(action);
         });
     }

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -90,10 +91,6 @@ final class BridgePartitions {
                 (how, drops) -> context.partitions().begin(log, new PartitionId(bridge + "-dead", 0), how, drops));
     }
 
-    static DeadLetters deadLetters(String bridge, LogId log, long maxBytes, BridgeContext context) {
-        return deadLetters(bridge, log, maxBytes, false, context);
-    }
-
     static ClosedQueue closed(String bridge, LogId root, BridgeContext context) {
         PartitionId id = new PartitionId(bridge + "-orphan", 0);
         return new ClosedQueue(
@@ -150,30 +147,61 @@ final class BridgePartitions {
                         settings.queue().hasAutomaticDeadLetterLimit(),
                         context));
         partitions.reconfigureDeadLetters(settings.queue());
-        List<List<LogId>> generations = new ArrayList<>(layout.earlier());
-        generations.add(0, layout.current());
         counters.reopening();
-        Map<LogId, CompletableFuture<PartitionQueue>> opening = new HashMap<>();
-        for (LogId log : generations.stream().flatMap(List::stream).toList()) {
-            try {
-                opening.put(
+        int recovered = context.engine().bridgeLogs().recoveredGenerations(root);
+        List<LogId> recoveredLogs =
+                layout.earlier().stream().limit(recovered).flatMap(List::stream).toList();
+        CompletableFuture<BridgePartitions> opened = partitions.openAll(
+                layout,
+                (log, index) -> opener.begin(
                         log,
-                        opener.begin(
-                                log,
-                                new PartitionId(settings.name(), opening.size()),
-                                partitionSettings(settings, layout.current().contains(log)),
-                                counters));
+                        new PartitionId(settings.name(), index),
+                        partitionSettings(settings, layout.current().contains(log))
+                                .asRecovered(recoveredLogs.contains(log)),
+                        counters));
+        CompletableFuture<?> kept =
+                partitions.openDelivered(settings, context.engine().bridgeLogs().delivered(root), opener);
+        return opened.thenCombine(kept, (all, copies) -> all);
+    }
+
+    /**
+     * Opens an orphaned queue without limits, as {@link #open} does. Its copies stay closed.
+     *
+     * @param givesWay whether it drops messages when its volume is nearly full
+     */
+    static CompletableFuture<BridgePartitions> openOrphan(
+            String name, LogId root, boolean givesWay, BridgeContext context, QueueCounters counters) {
+        BridgeLogs.Layout layout = context.engine().bridgeLogs().layout(root);
+        long deadLetterBytes = givesWay ? StorageSettings.GUARANTEED_DEAD_LETTER_BYTES : Long.MAX_VALUE;
+        BridgePartitions partitions = new BridgePartitions(
+                context.engine().logs(),
+                context.network().platform().waiter(),
+                deadLetters(name, layout.deadLetters(), deadLetterBytes, givesWay, context));
+        PartitionSettings settings = PartitionSettings.UNLIMITED.growing(givesWay ? Growth.SET_ASIDE : Growth.NONE);
+        return partitions
+                .openAll(
+                        layout,
+                        (log, index) ->
+                                context.partitions().begin(log, new PartitionId(name, index), settings, counters))
+                .thenCombine(partitions.deadLetters.whenCounted(), (all, letters) -> all);
+    }
+
+    private CompletableFuture<BridgePartitions> openAll(
+            BridgeLogs.Layout layout, BiFunction<LogId, Integer, CompletableFuture<PartitionQueue>> opener) {
+        List<List<LogId>> all = new ArrayList<>(layout.earlier());
+        all.add(0, layout.current());
+        Map<LogId, CompletableFuture<PartitionQueue>> opening = new HashMap<>();
+        for (LogId log : all.stream().flatMap(List::stream).toList()) {
+            try {
+                opening.put(log, opener.apply(log, opening.size()));
             } catch (RuntimeException e) {
                 opening.put(log, CompletableFuture.failedFuture(e));
             }
         }
-        CompletableFuture<?> kept =
-                partitions.openDelivered(settings, context.engine().bridgeLogs().delivered(root), opener);
-        return CompletableFuture.allOf(Stream.concat(opening.values().stream(), Stream.of(kept))
-                        .toArray(CompletableFuture[]::new))
-                .handle((all, failure) -> {
-                    generations.forEach(generation -> partitions.add(generation, opening));
-                    return partitions;
+        return CompletableFuture.allOf(opening.values().toArray(CompletableFuture[]::new))
+                .handle((done, failed) -> {
+                    all.forEach(generation -> add(generation, opening));
+                    return this;
                 });
     }
 
@@ -228,6 +256,15 @@ final class BridgePartitions {
         if (failure != null) {
             throw failure;
         }
+    }
+
+    synchronized boolean isAllOpen() {
+        return failure == null;
+    }
+
+    /** Whether a count may be too low. */
+    boolean isAnyBroken() {
+        return snapshots().stream().flatMap(List::stream).anyMatch(PartitionSnapshot::broken);
     }
 
     /** The partitions for new messages, by index. */
@@ -302,7 +339,8 @@ final class BridgePartitions {
 
     synchronized void reconfigure(BridgeSettings settings) {
         List<PartitionQueue> current = present();
-        all().forEach(queue -> queue.reconfigure(partitionSettings(settings, current.contains(queue))));
+        all().forEach(queue -> queue.reconfigure(partitionSettings(settings, current.contains(queue))
+                .asRecovered(queue.settings().recovered())));
         reconfigureDeadLetters(settings.queue());
     }
 

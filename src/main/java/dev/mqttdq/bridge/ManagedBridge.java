@@ -44,6 +44,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     private final Predicate<LogId> ending;
     private final Predicate<BridgeSettings> coupled;
     private final BridgeContext context;
+    private final OpenOrphans orphans;
     private final BridgeCounters counters;
     private final MissingCopies missingCopies;
     private final Trend trend = new Trend();
@@ -63,10 +64,12 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             String name,
             Configuration configuration,
             BridgeContext context,
+            OpenOrphans orphans,
             Predicate<LogId> ending,
             Predicate<BridgeSettings> coupled) {
         this.coupled = coupled;
         this.name = name;
+        this.orphans = orphans;
         this.ending = ending;
         this.configuration = configuration;
         this.context = context;
@@ -98,7 +101,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return context.engine().bridgeLogs().root(settings());
     }
 
-    /** Sets the configuration for the next start. A pending purge keeps the old directory. */
+    /** Sets the configuration for the next start. A queue that has yet to be set aside keeps its directory. */
     void replace(Configuration next) {
         BrokerSettings source = settings().source();
         configuration = next;
@@ -106,7 +109,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             counters.source().registry().clear(WarningKind.FIRST_HOP_FAILED);
         }
         if (!ownDirectory().equals(directory) && (isWanted() || isRetired())) {
-            counters.leftBehind();
+            counters.queue().setBacklogAside();
             missingCopies.leftBehind();
             directory = ownDirectory();
         }
@@ -221,6 +224,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     }
 
     BridgeSnapshot snapshot() {
+        counters.updateSetAside(orphans.setAside(name), orphans.takeDrops(name));
         BridgeSnapshot now;
         if (!ownership().isShared()) {
             now = present();
@@ -327,6 +331,9 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     protected CompletableFuture<BridgePartitions> open() {
         context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
+        if (!context.engine().bridgeLogs().holdsQueue(directory)) {
+            counters.startedEmpty();
+        }
         new StoredSelections(context.engine().catalog())
                 .save(name, subscription().wanted());
         OrphanCopies.savePeriod(settings(), context.engine().catalog());
@@ -395,11 +402,13 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         if (!context.mayPurge().getAsBoolean() || !isAgreed()) {
             return false;
         }
-        // Counted first, because a failure leaves an unknown rest. The next start counts what it finds.
-        counters.purged();
+        // The counters give up the backlog even if the rename fails. If the bridge is then enabled again, its
+        // partitions count the messages that they find.
+        counters.queue().setBacklogAside();
         BridgeLogs logs = context.engine().bridgeLogs();
         if (logs.exists(directory)) {
             missingCopies.purging(this::setAside);
+            orphans.added();
         } else {
             logs.delete(directory);
         }
@@ -407,11 +416,29 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     }
 
     private void setAside() {
-        BridgePartitions.closed(name, directory, context)
-                .setAside(
-                        context.systemClock().instant(),
-                        aside -> OrphanCopies.copyPeriod(
-                                name, aside, context.engine().catalog()));
+        boolean hasSession = configuration.brokers().stream()
+                .anyMatch(broker -> LocalSubscription.storedClientId(name, broker, context.sessions())
+                        .isPresent());
+        try {
+            BridgePartitions.closed(name, directory, context)
+                    .setAside(
+                            context.systemClock().instant(),
+                            hasSession,
+                            aside -> OrphanCopies.copyPeriod(
+                                    name, aside, context.engine().catalog()));
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.FULL
+                    && context.engine().bridgeLogs().holdsQueue(directory)) {
+                // The rename needs a little room, which this queue may be the only one to make.
+                orphans.openInPlace(name, directory);
+            }
+            throw e;
+        }
+    }
+
+    /** Whether it is disabled, and its queue has yet to be set aside. */
+    boolean awaitsSettingAside() {
+        return !isWanted() && !isRetired() && context.engine().bridgeLogs().holdsQueue(directory);
     }
 
     @Override

@@ -7,7 +7,6 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionSnapshot;
-import dev.mqttdq.store.engine.BridgeLogs;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -84,9 +83,6 @@ final class ReplayTarget implements Replays.Target {
 
     @Override
     public OptionalLong freeBytes() {
-        BridgeLogs logs = context.engine().bridgeLogs();
-        return context.engine().logs().isRemote()
-                ? OptionalLong.empty()
-                : OptionalLong.of(logs.freeBytes(logs.root(settings())));
+        return context.freeBytes(settings());
     }
 }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores which messages each bridge accepts and has accepted, for {@link TopicMoves} and for {@link OrphanDrains}: a
+ * Stores which messages each bridge accepts and has accepted, for {@link TopicMoves} and for {@link SessionDrain}: a
  * removed bridge has no settings left.
  */
 final class StoredSelections {

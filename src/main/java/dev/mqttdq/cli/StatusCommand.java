@@ -156,7 +156,7 @@ final class StatusCommand implements Callable<Integer> {
                 bridge.status(),
                 bridge.enqueue() - bridge.dequeue(),
                 bridge.publish(),
-                bridge.drop(),
+                bridge.dropsExceptReplaced(),
                 bridge.deadLetters(),
                 Formats.age(bridge.oldestAgeMs()),
                 Formats.until(bridge.drainedAt()),

@@ -111,9 +111,9 @@ public interface Disk {
         return directory.toFile().getTotalSpace() - directory.toFile().getFreeSpace();
     }
 
-    /** 0 if it is unknown. */
+    /** The size of the volume without the blocks that are reserved for root, as df counts it; 0 if it is unknown. */
     default long totalBytes(Path directory) {
-        return directory.toFile().getTotalSpace();
+        return usedBytes(directory) + directory.toFile().getUsableSpace();
     }
 
     default long usableBytes(Path directory) {

@@ -60,12 +60,18 @@ public final class ClosedQueue {
         return count(List.of(logs.delivered(root)));
     }
 
+    /** Whether it is known to hold no message, dead letter or copy. */
+    public boolean isEmpty() {
+        return messages() + copies() == 0 && !unreadable;
+    }
+
     /**
      * Keeps the queue of a disabled bridge as an orphan with a dated name. An empty queue is deleted.
      *
+     * @param hasSession whether a broker may still hold messages for it, so that even an empty queue is needed
      * @param beforeRename receives that name
      */
-    public void setAside(Instant now, Consumer<String> beforeRename) {
+    public void setAside(Instant now, boolean hasSession, Consumer<String> beforeRename) {
         if (!logs.holdsQueue(root)) {
             logs.delete(root);
             return;
@@ -75,13 +81,18 @@ public final class ClosedQueue {
                 .flatMap(List::stream)
                 .toList());
         long deadLetters = count(List.of(layout.deadLetters()));
-        if (queued + deadLetters == 0 && !unreadable) {
+        boolean hasMessages = queued + deadLetters > 0;
+        if (!hasMessages && !hasSession && copies() == 0 && !unreadable) {
             logs.delete(root);
             return;
         }
         String name = unusedName(now);
         beforeRename.accept(name);
         logs.setAside(root, name);
+        if (!hasMessages && !unreadable) {
+            log.info("{}: disabled in the configuration; its empty queue is set aside as {}", bridge, name);
+            return;
+        }
         log.warn(
                 "{}: disabled in the configuration; its {} queued messages and {} dead letters are set aside as the"
                         + " orphaned queue {}; send them with renamed_from, or delete that queue",

@@ -19,6 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class UnitState {
     private static final Logger log = LoggerFactory.getLogger(UnitState.class);
     private static final String PUBLISHED = "published";
+    private static final String SET_ASIDE = "set_aside";
 
     private final Catalog catalog;
     private final QueueCounters counters;
@@ -53,6 +54,9 @@ public final class UnitState {
         long settlements = counters.dequeue();
         if (catalog.isShared() && settlements != savedSettlements) {
             ObjectNode counts = JsonMapper.shared().createObjectNode().put(PUBLISHED, counters.publish());
+            if (counters.setAside() > 0) {
+                counts.put(SET_ASIDE, counters.setAside());
+            }
             Stream.of(DropReason.values())
                     .filter(reason -> counters.drop(reason) > 0)
                     .forEach(reason -> counts.put(reason.label(), counters.drop(reason)));
@@ -75,6 +79,7 @@ public final class UnitState {
         JsonNode counts = JsonMapper.shared().readTree(catalog.read(countersKey).orElse(new byte[0]));
         counters.restart(
                 counts.path(PUBLISHED).asLong(0),
+                counts.path(SET_ASIDE).asLong(0),
                 reason -> counts.path(reason.label()).asLong(0));
         savedSettlements = counters.dequeue();
     }

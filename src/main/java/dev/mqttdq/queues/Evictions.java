@@ -1,6 +1,5 @@
 package dev.mqttdq.queues;
 
-import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.status.WarningKind;
@@ -10,6 +9,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,15 +24,17 @@ final class Evictions implements QueueCounters.EvictionObserver {
     private static final Logger log = LoggerFactory.getLogger(Evictions.class);
     private static final int NAMED_GROUPS = 3;
 
-    private final Supplier<MessageQueueSettings> settings;
+    private final Supplier<String> queue;
+    private final Predicate<DropReason> deadLettered;
     private final LongSupplier nanoTime;
     private final Map<DropReason, Recent> byReason = new EnumMap<>(DropReason.class);
 
     /** @param groups when each last lost a message, the latest last */
     private record Recent(RepeatedWarning warning, Map<String, Long> groups) {}
 
-    Evictions(Supplier<MessageQueueSettings> settings, LongSupplier nanoTime) {
-        this.settings = settings;
+    Evictions(Supplier<String> queue, Predicate<DropReason> deadLettered, LongSupplier nanoTime) {
+        this.queue = queue;
+        this.deadLettered = deadLettered;
         this.nanoTime = nanoTime;
     }
 
@@ -49,13 +51,12 @@ final class Evictions implements QueueCounters.EvictionObserver {
         if (!reason.isEviction()) {
             return;
         }
-        MessageQueueSettings queue = settings.get();
         remember(reason, group)
                 .warning()
                 .warn(suppressed -> log.warn(
                         "Queue {}: {} a message because {}{}; check the consumers, or raise the limit{}",
-                        queue.name(),
-                        queue.deadLetterLimits() ? "dead-lettered" : "dropped",
+                        queue.get(),
+                        deadLettered.test(reason) ? "dead-lettered" : "dropped",
                         cause(reason),
                         latestGroups(reason),
                         RepeatedWarning.suppressed(suppressed)));

@@ -12,6 +12,7 @@ import dev.mqttdq.queues.dispatch.Priority;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
+import dev.mqttdq.queues.registry.Retention;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
@@ -25,10 +26,8 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +37,6 @@ import org.jspecify.annotations.Nullable;
 final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
     static final Duration SUBSCRIBE_TIMEOUT = Duration.ofSeconds(10);
-
-    /** All other reasons count as dropped, so that the statistics add up. */
-    private static final Set<DropReason> COUNTED_SEPARATELY = Set.of(
-            DropReason.EXPIRED, DropReason.TOO_OLD, DropReason.REPLACED, DropReason.DELETED, DropReason.EXPORTED);
 
     final QueueCounters counters;
     final Dispatcher.Counters dispatched = new Dispatcher.Counters();
@@ -63,9 +58,9 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         this.commonSettings = commonSettings;
         this.compresses = compresses;
         this.context = context;
-        Evictions evictions = new Evictions(() -> definition().settings(), context.nanoTime());
+        Evictions evictions = new Evictions(this::name, this::keepsAsDeadLetter, context.nanoTime());
         counters = new QueueCounters(evictions);
-        status = new QueueStatus(counters, dispatched, evictions);
+        status = new QueueStatus(counters, dispatched, evictions, this::keepsAsDeadLetter);
         state = context.stores().state(definition.id(), counters);
     }
 
@@ -92,8 +87,9 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     }
 
     void renewSession(CommonQueueSettings next) {
+        boolean sameSession = commonSettings.subscribesLike(next);
         commonSettings = next;
-        ifRunning(MessageQueue::renewSession);
+        ifRunning(sameSession ? MessageQueue::reconfigure : MessageQueue::renewSession);
     }
 
     /** Applies {@code queues.compress}, which needs no new session. */
@@ -232,17 +228,9 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
      */
     PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
-        boolean kept = settings.deadLetterLimits();
-        QueueLimits limits = QueueLimits.NONE;
+        boolean kept = keepsAsDeadLetter(DropReason.TOO_OLD);
         boolean awaitsDeadLetters = kept && evictionHandler == null;
-        if (!awaitsDeadLetters) {
-            limits = new QueueLimits(
-                    settings.maxMessages(),
-                    settings.maxMessageBytes(),
-                    settings.retention().toMillis(),
-                    kept ? evictionHandler : null,
-                    settings.maxGroupMessages());
-        }
+        QueueLimits limits = awaitsDeadLetters ? QueueLimits.NONE : limits(settings, kept ? evictionHandler : null);
         return PartitionSettings.ofQueue(settings.lastValue(), true, limits)
                 .groupedBy(settings.groupLevels())
                 .waitingWhenFull(settings.waitsWhenFull())
@@ -250,6 +238,33 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                 .droppingExpired()
                 .reportingDepartures(settings.outcomeQueue() != null)
                 .preferring(Priority.of(settings, commonSettings.publisher()));
+    }
+
+    private QueueLimits limits(
+            MessageQueueSettings settings, @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
+        long period = settings.retention().toMillis();
+        boolean waitsForFullIndex = retention() == Retention.ONLY_IF_INDEX_IS_FULL;
+        return new QueueLimits(
+                settings.maxMessages(),
+                settings.maxMessageBytes(),
+                waitsForFullIndex ? Long.MAX_VALUE : period,
+                evictionHandler,
+                settings.maxGroupMessages(),
+                Long.MAX_VALUE,
+                period,
+                !settings.deadLetterLimits());
+    }
+
+    private Retention retention() {
+        return Retention.of(definition.settings(), commonSettings.written());
+    }
+
+    /** Whether a message that a limit removes for this reason becomes a dead letter. */
+    private boolean keepsAsDeadLetter(DropReason reason) {
+        if (reason == DropReason.TOO_OLD) {
+            return retention() != Retention.DELETES;
+        }
+        return reason.isEviction() && definition.settings().deadLetterLimits();
     }
 
     @Override
@@ -290,12 +305,11 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         running == null ? null : running.deadLetterProblem(),
                         isPaused()),
                 context.nanoTime().getAsLong());
-        long expired = counters.drop(DropReason.EXPIRED) + counters.drop(DropReason.TOO_OLD);
+        long expired = counters.drop(DropReason::isOfAge);
         long replaced = counters.drop(DropReason.REPLACED);
-        long dropped = Stream.of(DropReason.values())
-                .filter(reason -> !COUNTED_SEPARATELY.contains(reason))
-                .mapToLong(counters::drop)
-                .sum();
+        // All other reasons count as dropped, so that the statistics add up.
+        long dropped =
+                counters.drop(reason -> !reason.isOfAge() && !reason.isByOperator() && reason != DropReason.REPLACED);
 
         return new QueueView(
                 definition,

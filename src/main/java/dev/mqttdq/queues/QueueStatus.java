@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Names each loss and stall of a queue. A loss is shown for some minutes after it was noticed. Thread-safe. */
 final class QueueStatus {
 
-    /** Retention is intended, but it applies by default, and the messages were never consumed. */
+    /** Retention is intended, but the messages were never consumed. */
     private static final List<DropReason> REPORTED = Stream.of(DropReason.values())
             .filter(reason -> !reason.isIntended() || reason == DropReason.TOO_OLD)
             .toList();
@@ -33,6 +34,7 @@ final class QueueStatus {
 
     private final QueueCounters counters;
     private final Evictions evictions;
+    private final Predicate<DropReason> deadLettered;
     private final LossDetector clockSteps;
     private final LossDetector skippedOutcomes;
     private final Dispatcher.Counters dispatched;
@@ -55,7 +57,12 @@ final class QueueStatus {
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
     record Result(List<QueueFinding> findings, @Nullable String problem) {}
 
-    QueueStatus(QueueCounters counters, Dispatcher.Counters dispatched, Evictions evictions) {
+    QueueStatus(
+            QueueCounters counters,
+            Dispatcher.Counters dispatched,
+            Evictions evictions,
+            Predicate<DropReason> deadLettered) {
+        this.deadLettered = deadLettered;
         this.dispatched = dispatched;
         this.counters = counters;
         this.evictions = evictions;
@@ -120,12 +127,12 @@ final class QueueStatus {
     }
 
     /** Whether such a message becomes a dead letter that is stored. */
-    private static boolean isKept(DropReason reason, Facts queue) {
+    private boolean isKept(DropReason reason, Facts queue) {
         MessageQueueSettings settings = queue.settings();
         DeadLetters own = queue.deadLetters();
         // Without room of its own, the queue discards what no dead_letter_queue accepts.
         boolean stored = settings.deadLetterBytes() > 0 || own == null || own.last() == null || own.count() > 0;
-        return stored && (reason.makesDeadLetter() || (reason.isEviction() && settings.deadLetterLimits()));
+        return stored && (reason.makesDeadLetter() || deadLettered.test(reason));
     }
 
     private static Kind kindOf(DropReason reason) {

@@ -3,6 +3,7 @@ package dev.mqttdq.response;
 import dev.mqttdq.batch.BatchStats;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -20,11 +21,17 @@ public record BridgeSummary(
         long dequeue,
         long publish,
         long drop,
+        Map<String, Long> dropByReason,
         long deadLetters,
         long oldestAgeMs,
         @Nullable Instant drainedAt,
         @Nullable Instant fullAt,
         @Nullable BatchStats batches) {
+
+    /** Without the values that a newer one has replaced, which is what {@code queue.keep = latest} is for. */
+    public long dropsExceptReplaced() {
+        return drop - dropByReason.getOrDefault("replaced", 0L);
+    }
 
     public record Warning(String kind, String message, String advice, boolean lost) {}
 }

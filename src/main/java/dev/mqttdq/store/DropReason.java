@@ -26,10 +26,6 @@ public enum DropReason implements Labelled {
     CORRUPT,
     /** It was forwarded {@code max_hops} times before: it came back in a loop. */
     LOOP,
-    /** Its bridge was disabled; it is still on disk, in an orphaned queue with a dated name. */
-    PURGED(Trait.INTENDED),
-    /** Its bridge uses another directory now; it is still on disk, in the orphaned queue. */
-    ORPHANED(Trait.INTENDED),
     /** It arrived with QoS 0 while the remote was disconnected, and was not stored ({@code queue.store_qos0}). */
     OFFLINE(Trait.INTENDED),
     /** A newer message of its topic arrived before {@code topic_interval_ms} had passed. */

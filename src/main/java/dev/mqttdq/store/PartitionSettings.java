@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
  * @param reportsDepartures whether each settlement waits for {@link PartitionQueue#confirmDepartures}
  * @param compresses whether the disk engine compresses a long backlog
- * @param growth whether the size limit yields to free space
+ * @param growth how the size limit follows the free space
+ * @param recovered see {@link StoredMessage#recovered}
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -39,7 +40,8 @@ public record PartitionSettings(
         boolean dropsExpired,
         boolean reportsDepartures,
         boolean compresses,
-        Growth growth) {
+        Growth growth,
+        boolean recovered) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -49,16 +51,15 @@ public record PartitionSettings(
     /** The settings of a removed bridge, whose limits are unknown. */
     public static final PartitionSettings UNLIMITED = new PartitionSettings(64 << 20, Long.MAX_VALUE, true);
 
-    /** How a partition may exceed its size limit while its volume has room. Only the disk engine knows free space. */
+    /** How a partition's size limit follows the free space of its volume. Only the disk engine knows free space. */
     public enum Growth {
         NONE,
-        /**
-         * Beyond {@link #maxTotalBytes} while a quarter of the volume is free. Afterwards it keeps the size that it has
-         * reached.
-         */
+        /** Grows beyond its floor while a quarter of the volume is free. {@link #maxTotalBytes} sets that floor. */
         BACKLOG,
-        /** Beyond {@link QueueLimits#maxMessageBytes} while a third is free. It shrinks to keep that third free. */
-        DEAD_LETTERS
+        /** Grows beyond {@link QueueLimits#maxMessageBytes} while a third is free, and is the first to give way. */
+        DEAD_LETTERS,
+        /** The queue of a disabled bridge. It has no limit, but gives way before a backlog does. */
+        SET_ASIDE
     }
 
     public enum Use {
@@ -102,7 +103,8 @@ public record PartitionSettings(
                 false,
                 false,
                 false,
-                Growth.NONE);
+                Growth.NONE,
+                false);
     }
 
     public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
@@ -153,9 +155,13 @@ public record PartitionSettings(
         return with("growth", other);
     }
 
-    /** A copy without {@link #maxTotalBytes}. */
+    public PartitionSettings asRecovered(boolean isRecovered) {
+        return with("recovered", isRecovered);
+    }
+
+    /** A copy without {@link #maxTotalBytes}. With a {@link #growth}, it still gives way on a full volume. */
     public PartitionSettings unbounded() {
-        return with("maxTotalBytes", Long.MAX_VALUE).growing(Growth.NONE);
+        return with("maxTotalBytes", Long.MAX_VALUE);
     }
 
     private PartitionSettings with(String component, @Nullable Object value) {

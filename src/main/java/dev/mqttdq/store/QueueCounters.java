@@ -4,18 +4,20 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
- * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop}.
+ * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop + setAside}.
  */
 public final class QueueCounters {
 
     private final LongAdder enqueue = new LongAdder();
     private final LongAdder dequeue = new LongAdder();
     private final LongAdder publish = new LongAdder();
+    private final LongAdder setAside = new LongAdder();
     private final Map<DropReason, LongAdder> drop = new ConcurrentHashMap<>();
 
     private final Map<DropReason, Long> inherited = new ConcurrentHashMap<>();
@@ -54,7 +56,7 @@ public final class QueueCounters {
         return enqueue.sum();
     }
 
-    /** Messages whose settlement is on disk. */
+    /** Messages whose settlement is on disk, or that were left in an orphaned queue. */
     public long dequeue() {
         return dequeue.sum();
     }
@@ -72,6 +74,22 @@ public final class QueueCounters {
     public long drop(DropReason reason) {
         LongAdder count = drop.get(reason);
         return count == null ? 0 : count.sum();
+    }
+
+    public long drop(Predicate<DropReason> reasons) {
+        return drop.keySet().stream().filter(reasons).mapToLong(this::drop).sum();
+    }
+
+    /** Messages that were left in an orphaned queue. */
+    public long setAside() {
+        return setAside.sum();
+    }
+
+    /** The backlog stays in an orphaned queue. It is neither queued here nor dropped. */
+    public void setBacklogAside() {
+        long queued = enqueue() - dequeue();
+        setAside.add(queued);
+        dequeue.add(queued);
     }
 
     /** The part of {@link #drop(DropReason)} that other owners counted. */
@@ -119,14 +137,15 @@ public final class QueueCounters {
     }
 
     /** Continues from the settlements that another owner counted, with no message queued. No partition may be open. */
-    public void restart(long published, ToLongFunction<DropReason> dropped) {
+    public void restart(long published, long wereSetAside, ToLongFunction<DropReason> dropped) {
         set(publish, published);
         for (DropReason reason : DropReason.values()) {
             long total = dropped.applyAsLong(reason);
             inherited.merge(reason, total - drop(reason), Long::sum);
             set(adder(reason), total);
         }
-        set(dequeue, published + drop());
+        set(setAside, wereSetAside);
+        set(dequeue, published + drop() + wereSetAside);
         set(enqueue, dequeue());
     }
 

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     like a dispatched one; null to drop such messages at once
  * @param maxGroupMessages maximum number of messages in one group, whose newest is always kept
  * @param maxFileBytes maximum of the messages' share of the files; see {@link PartitionSnapshot#diskShare}
+ * @param fullIndexRetentionMillis replaces {@code retentionMillis} while the key index is full
+ * @param handlesOnlyAge whether the eviction handler receives only messages that are too old, and no outcome records
  */
 public record QueueLimits(
         long maxMessages,
@@ -26,7 +28,9 @@ public record QueueLimits(
         long retentionMillis,
         @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
         long maxGroupMessages,
-        long maxFileBytes) {
+        long maxFileBytes,
+        long fullIndexRetentionMillis,
+        boolean handlesOnlyAge) {
 
     /** Keeps everything. */
     public static final QueueLimits NONE = new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
@@ -50,11 +54,27 @@ public record QueueLimits(
             long retentionMillis,
             @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
             long maxGroupMessages) {
-        this(maxMessages, maxMessageBytes, retentionMillis, evictionHandler, maxGroupMessages, Long.MAX_VALUE);
+        this(
+                maxMessages,
+                maxMessageBytes,
+                retentionMillis,
+                evictionHandler,
+                maxGroupMessages,
+                Long.MAX_VALUE,
+                retentionMillis,
+                false);
     }
 
     /** Limits the messages' share of the files, which compression lowers, instead of their records. */
     public static QueueLimits ofFiles(long maxFileBytes, long retentionMillis) {
-        return new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, retentionMillis, null, Long.MAX_VALUE, maxFileBytes);
+        return new QueueLimits(
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                retentionMillis,
+                null,
+                Long.MAX_VALUE,
+                maxFileBytes,
+                retentionMillis,
+                false);
     }
 }

@@ -16,7 +16,7 @@ class LossAlertsIT {
 
     /** Drops that an operator or a setting has asked for. */
     private static final Set<String> INTENDED =
-            Set.of("purged", "deleted", "exported", "replaced", "too_old", "offline", "topic_interval", "late");
+            Set.of("deleted", "exported", "replaced", "too_old", "offline", "topic_interval", "late");
 
     /** Each story has its burst in minute 21. */
     private static final String STORY = """

@@ -201,8 +201,9 @@ class AnnouncedChangesIT {
             put(service, "", config(bridge("up", "enable = false") + bridge("idle", "enable = false")));
             put(service, "", config(bridge("up", "")));
 
+            // The idle bridge's queue is deleted once its broker session has turned out to be empty.
+            await().until(() -> service.json("/bridges").path("orphans").size() == 1);
             JsonNode orphans = service.json("/bridges").path("orphans");
-            assertThat(orphans).hasSize(1);
             String orphan = orphans.get(0).path("bridge").asString();
             assertThat(orphan).matches("up-disabled-\\d{8}-\\d{6}");
             assertThat(service.status().bridge("up").buffered()).isZero();

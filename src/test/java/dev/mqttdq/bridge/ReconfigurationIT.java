@@ -155,7 +155,7 @@ class ReconfigurationIT {
 
     @Test
     @Tag("slow")
-    void disablingPurgesTheQueueAndEndsTheLocalSession() {
+    void disablingSetsTheQueueAsideAndEndsTheLocalSession() {
         toA.refuse();
         start(bridge("a", "a/${topic}", ""));
         publisher.publishEach(20, 1, TOPICS);
@@ -166,7 +166,7 @@ class ReconfigurationIT {
         assertThat(queueOf("a")).doesNotExist();
         BridgeStats disabled = service.status().bridge("a");
         assertThat(disabled.status()).isEqualTo("disabled");
-        assertThat(disabled.drop()).isEqualTo(120);
+        assertThat(disabled.drop()).isZero();
         assertThat(disabled.dequeue()).isEqualTo(120);
         awaitNotedSessions(0);
         publisher.publishEach(20, 1, TOPICS);
@@ -178,7 +178,7 @@ class ReconfigurationIT {
         try (Subscriber atRemote = Subscriber.to(remote, "a/#")) {
             publisher.publishEach(1, 1, TOPICS);
             atRemote.awaitDistinct(6);
-            assertThat(service.status().awaitClosed("a").publish()).isEqualTo(6);
+            service.status().await("a", stats -> stats.publish() == 6 && stats.dequeue() == stats.enqueue());
         }
     }
 

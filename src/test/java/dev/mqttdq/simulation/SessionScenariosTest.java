@@ -226,7 +226,7 @@ class SessionScenariosTest {
                 .isEqualTo(messages - site.bridge("b").counts().publish());
     }
 
-    /** A removed bridge is drained, and a disabled one is not. Neither may end the session of the other. */
+    /** Draining a removed or disabled bridge must not end the session of the other. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aBridgeLeavesASharedSessionWithoutEndingIt(boolean removed) {

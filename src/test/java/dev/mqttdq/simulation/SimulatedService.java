@@ -333,9 +333,7 @@ final class SimulatedService implements ActiveConfiguration {
                 bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
                 bridge.counts().publish(),
                 bridge.counts().drop(),
-                drops(bridge, "purged")
-                        + drops(bridge, "corrupt")
-                        + Math.min(drops(bridge, "unmatched"), world.ledger.sentOfDisabledBridges()),
+                drops(bridge, "corrupt") + Math.min(drops(bridge, "unmatched"), world.ledger.sentOfDisabledBridges()),
                 bridge.counts().enqueue() - bridge.counts().dequeue(),
                 bridge.inflight() + bridge.backlog(),
                 bridge.name() + " " + bridge.status() + ": " + bridge.statusReason());

@@ -144,18 +144,10 @@ final class LossForecast implements ConfigurationListener {
     }
 
     private List<String> ofDisabled(BridgeSettings present) {
-        List<String> aside = leftBehind(
+        return leftBehind(
                 present,
                 "enable",
                 "the bridge starts empty, and renamed_from with the orphan's dated name recovers them");
-        if (!aside.isEmpty()) {
-            return aside;
-        }
-        return onCopies(present)
-                .addIf(!present.queue().keepDelivered().isZero(), "enable", DropEstimate::messages)
-                .describe()
-                .stream()
-                .toList();
     }
 
     private List<String> leftBehind(BridgeSettings bridge, String cause, String remedy) {

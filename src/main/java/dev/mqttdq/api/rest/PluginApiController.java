@@ -8,6 +8,7 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.bridge.status.RuntimeState;
+import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.cluster.view.LocalNode;
@@ -120,6 +121,7 @@ class PluginApiController {
 
     private static ObjectNode stats(BridgeSnapshot bridge) {
         return some(BRIDGE_FIELDS, bridge)
+                .put("status_reason", StatusRules.pluginReason(bridge))
                 .putPOJO("buffers", rows(bridge.name(), BUFFER_FIELDS, bridge.buffers()))
                 .putPOJO("connectors", rows(bridge.name(), CONNECTOR_FIELDS, bridge.connectors()));
     }

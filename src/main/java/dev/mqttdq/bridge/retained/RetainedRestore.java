@@ -188,10 +188,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
 
     /** A poison message may also expire or be deleted before it is dead-lettered. */
     private long countPoisonMessages(List<ConnectorSnapshot> connectors) {
-        long removed = queue.drop(DropReason.TOO_OLD)
-                + queue.drop(DropReason.EXPIRED)
-                + queue.drop(DropReason.DELETED)
-                + queue.drop(DropReason.EXPORTED);
+        long removed = queue.drop(reason -> reason.isOfAge() || reason.isByOperator());
         if (wasPoisonSuspected) {
             removedSuspects += removed - lastRemoved;
         }

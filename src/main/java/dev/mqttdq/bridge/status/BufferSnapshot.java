@@ -5,8 +5,10 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.message.Labelled;
 import dev.mqttdq.store.PartitionSnapshot;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -41,23 +43,35 @@ public record BufferSnapshot(
     /**
      * The limits of a bridge's partitions. Automatic ones compete for the same free space, so each gets a part in
      * proportion to its size.
+     *
+     * @param configuredBytes the written limit, or the usual floor of an automatic one
+     * @param freeBytes of the volume; empty unless the limit is automatic and the engine knows free space
      */
-    public static long[] limitsOf(List<PartitionSnapshot> partitions, long guaranteedBytes) {
+    public static long[] limitsOf(List<PartitionSnapshot> partitions, long configuredBytes, OptionalLong freeBytes) {
+        long[] limits = new long[partitions.size()];
+        if (freeBytes.isEmpty()) {
+            Arrays.fill(limits, configuredBytes);
+            return limits;
+        }
         // The largest has measured the free space most recently.
         PartitionSnapshot largest = partitions.stream()
                 .filter(partition -> partition.limitBytes() < Long.MAX_VALUE)
                 .max(Comparator.comparingLong(PartitionSnapshot::diskShare))
                 .orElse(PartitionSnapshot.empty(null, false));
-        boolean grows = largest.limitBytes() > guaranteedBytes;
         double spare = Math.max(0, largest.limitBytes() - largest.diskShare());
         double weights = partitions.stream()
                 .mapToLong(partition -> partition.diskShare() + MIN_WEIGHT_BYTES)
                 .sum();
-        return partitions.stream()
-                .mapToLong(partition ->
-                        partition.bytesOnDisk() + (long) (spare * (partition.diskShare() + MIN_WEIGHT_BYTES) / weights))
-                .map(reachable -> grows ? Math.max(guaranteedBytes, reachable) : guaranteedBytes)
-                .toArray();
+        long freeForEach = freeBytes.getAsLong() / 4 * 3 / Math.max(1, limits.length);
+        for (int i = 0; i < limits.length; i++) {
+            PartitionSnapshot partition = partitions.get(i);
+            long part = (long) (spare * (partition.diskShare() + MIN_WEIGHT_BYTES) / weights);
+            // Each partition has its own floor, as far as the volume can hold them all.
+            long floor = Math.min(configuredBytes, partition.limitBytes());
+            long reachableFloor = Math.min(floor, partition.bytesOnDisk() + freeForEach);
+            limits[i] = Math.max(reachableFloor, partition.bytesOnDisk() + part);
+        }
+        return limits;
     }
 
     /** Together with the same partition of another node; what is wrong where it cannot store comes first. */

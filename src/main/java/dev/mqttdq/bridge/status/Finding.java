@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
 enum Finding implements Labelled {
     OK(BridgeStatus.OK, null, null, null),
-    DISABLED(BridgeStatus.DISABLED, null, "Bridge disabled in config; workers stopped and queue purged", null),
+    DISABLED(BridgeStatus.DISABLED, null, "Disabled", null),
     NOT_PURGED(
             BridgeStatus.DISABLED,
             StatusRules::anyProblem,
-            "Bridge disabled in config; workers stopped, queue not yet purged",
-            "Check the permissions of the queue directory; the purge is retried automatically"),
+            "Disabled; its queue is not set aside yet",
+            "Check the free space and the permissions of the queue directory; this is retried automatically"),
     STARTING(BridgeStatus.PARTIAL, null, "The bridge is starting", null),
     CONNECTING(BridgeStatus.DISCONNECTED, null, "The bridge is connecting to the remote", null),
     WORKERS_MISSING(

@@ -10,7 +10,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * The message counters of a {@link BridgeSnapshot}.
  *
  * @param enqueue Messages accepted, including those found on disk at startup
- * @param dequeue Messages settled on disk (published or dropped)
+ * @param dequeue Messages settled on disk (published or dropped), or left in an orphaned queue
  * @param publish Messages delivered to the remote
  * @param drop Messages dropped or dead-lettered
  * @param dropByReason Drops by reason; reasons that never occurred are absent
@@ -18,6 +18,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param arrivalFieldSkipped Non-empty payloads that were delivered unchanged, because they cannot take arrival_field
  * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching
  *     subscribers"
+ * @param setAside Messages that are now in the queues which were set aside by disabling the bridge
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(
@@ -28,9 +29,10 @@ public record MessageCounts(
         Map<String, Long> dropByReason,
         Map<String, Long> retriedByReason,
         long arrivalFieldSkipped,
-        long noSubscribers) {
+        long noSubscribers,
+        long setAside) {
 
-    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0);
+    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0);
 
     public MessageCounts {
         dropByReason = occurred(dropByReason);
@@ -52,7 +54,8 @@ public record MessageCounts(
                 sum(dropByReason, other.dropByReason),
                 sum(retriedByReason, other.retriedByReason),
                 arrivalFieldSkipped + other.arrivalFieldSkipped,
-                noSubscribers + other.noSubscribers);
+                noSubscribers + other.noSubscribers,
+                setAside + other.setAside);
     }
 
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

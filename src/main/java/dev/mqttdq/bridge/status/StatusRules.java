@@ -91,6 +91,13 @@ public final class StatusRules {
         return isOnly(loss, finding, bridge) ? loss.sentence() : loss.sentence() + ". " + reason(finding, bridge);
     }
 
+    /** The reason as the plugin's API words it. */
+    public static @Nullable String pluginReason(BridgeSnapshot bridge) {
+        return finding(bridge) == Finding.DISABLED
+                ? "Bridge disabled in config; workers stopped and queue purged"
+                : reason(bridge);
+    }
+
     /** Whether the finding adds nothing to the loss. */
     private static boolean isOnly(Loss loss, Finding finding, BridgeSnapshot bridge) {
         return finding == Finding.LOSING
@@ -98,6 +105,10 @@ public final class StatusRules {
     }
 
     private static @Nullable String reason(Finding finding, BridgeSnapshot bridge) {
+        long setAside = bridge.counts().setAside();
+        if (finding == Finding.DISABLED && setAside > 0) {
+            return finding.sentence + "; " + setAside + (setAside == 1 ? " message" : " messages") + " set aside";
+        }
         DeliveryProblem error = error(finding, bridge);
         String sentence = withSource(bridge.source(), finding.sentence);
         return error == null || sentence == null ? sentence : sentence + ": " + error.text();

@@ -32,7 +32,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param groupLevels Number of leading topic levels that form a message's group. One message per group is in flight at
  *     a time. 0 disables groups. With {@code consumers = devices}, the default is the level of the filter's only
  *     {@code +}.
- * @param retention Messages older than this are removed. See {@code dead_letter_limits}.
+ * @param retention Messages older than this are removed; see {@code dead_letter_limits}. The default deletes nothing:
+ *     its messages become dead letters, and in a last-value queue it applies only while the key index is full.
  * @param dispatchStrategy How to choose among consumers with free capacity.
  * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
  *     for clients that select a callback by topic.
@@ -55,7 +56,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are
  *     dead-lettered. The default is {@code true} for a regular queue that sets neither and is no outcome queue.
  * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
- *     {@code auto} has no limit while a third of the volume is free, and keeps at least 64 MB. On Kafka it is 64 MB.
+ *     {@code auto} follows the free space, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
  *     or why it was dropped.
  * @param renamedFrom Former name of this queue, whose messages and subscriptions it takes over.

@@ -16,14 +16,14 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param baseDir Queue directory, relative to the data directory. A partition is stored in
  *     {@code <base_dir>/<bridge>/<index>}.
  * @param segBytes Maximum size of a segment file. Alias: {@code queue_seg_bytes}.
- * @param writtenTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies. {@code auto} has no
- *     limit while a quarter of the volume is free, and then keeps the size reached, at least 1 GB. On Kafka it is 1 GB.
+ * @param writtenTotalBytes Maximum size of each partition. At the limit, {@code when_full} applies. {@code auto}
+ *     follows the free space, and keeps at least 1 GB unless the volume is too small. On Kafka it is 1 GB.
  * @param whenFull {@code drop_oldest} drops the oldest messages of a full partition ({@code overflow}). {@code wait}
  *     keeps them, and withholds acknowledgements until there is room. It needs {@code source = listener}.
  * @param compress Whether the disk engine compresses a long backlog, kept copies and dead letters. Files that are
  *     already compressed stay so.
  * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
- *     {@code auto} has no limit while a third of the volume is free, and keeps at least 64 MB. On Kafka it is 64 MB.
+ *     {@code auto} follows the free space, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
  * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
  * @param storeQos0 If {@code false}, QoS 0 messages that arrive while the remote is disconnected are dropped
@@ -54,7 +54,7 @@ public record StorageSettings(
         @Quiet @DefaultValue("0") @Min(0) @Max(10_000) Duration commitInterval,
         @Quiet @DefaultValue("0") @Min(0) Duration keepDelivered) {
 
-    /** What an automatic limit keeps of a partition even without room. */
+    /** What an automatic limit keeps of a partition even without room, if the volume is large enough. */
     public static final long GUARANTEED_TOTAL_BYTES = 1L << 30;
 
     /** The same for the dead letters of a bridge or queue. */

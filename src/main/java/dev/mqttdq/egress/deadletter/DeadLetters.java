@@ -164,6 +164,11 @@ public final class DeadLetters {
         return evictionsTaken - before;
     }
 
+    /** Completes, also after a failure, once {@link #count} includes the letters that were stored earlier. */
+    public synchronized CompletableFuture<?> whenCounted() {
+        return queue == null ? CompletableFuture.completedFuture(null) : queue.handle((open, failure) -> open);
+    }
+
     public long count() {
         PartitionQueue open = opened();
         return open == null ? 0 : open.snapshot().messages();

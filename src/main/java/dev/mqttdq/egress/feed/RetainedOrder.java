@@ -16,16 +16,23 @@ public final class RetainedOrder {
     /** By source topic, the arrival time of the newest message that was sent with the retain flag. */
     private final RecentTopics newest = new RecentTopics(TOPICS);
 
+    /** Whether {@link #newest} covers all that the bridge has sent since its queue was created. */
+    private boolean complete;
+
+    public synchronized void setComplete(boolean isComplete) {
+        complete = isComplete;
+    }
+
     /** Whether a message that is about to be sent may keep its retain flag. If so, it counts as sent. */
     public synchronized boolean admit(StoredMessage stored) {
-        if (Append.isReplayed(stored.key())) {
+        if (Append.isReplayed(stored.key()) || (stored.recovered() && !complete)) {
             return false;
         }
         String topic = stored.message().topic();
         long arrival = stored.message().arrivedAtMillis();
         if (arrival < newest.get(topic)) {
             // Any other message is in queue order, whatever the clocks of the instances that stored it say.
-            return !Append.isResent(stored.key());
+            return !Append.isResent(stored.key()) && !stored.recovered();
         }
         newest.put(topic, arrival);
         return true;

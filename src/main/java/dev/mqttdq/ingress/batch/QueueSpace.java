@@ -39,9 +39,10 @@ final class QueueSpace {
             // Both are upper bounds of the size that the limit applies to. The files also hold settled messages.
             PartitionSnapshot now = partitions.get(index).snapshot();
             used[index] = Math.min(now.bytesOnDisk(), now.liveBytes() + now.messages() * MAX_FILE_OVERHEAD);
-            // An automatic limit can be higher. The eighth is for the file overhead of this commit.
-            long limit = now.limitBytes() == Long.MAX_VALUE ? maxTotalBytes : Math.max(maxTotalBytes, now.limitBytes());
-            capacity[index] = limit - maxTotalBytes / 8;
+            // An automatic limit can be higher or lower. The eighth is for the file overhead of this commit.
+            boolean isKnown = now.limitBytes() > 0 && now.limitBytes() < Long.MAX_VALUE;
+            long limit = isKnown ? now.limitBytes() : maxTotalBytes;
+            capacity[index] = limit - Math.min(limit, maxTotalBytes) / 8;
         }
         if (nowNanos - periodStart >= PERIOD || addedByTopic.size() > StreamPositions.MAX_STREAMS) {
             periodStart = nowNanos;

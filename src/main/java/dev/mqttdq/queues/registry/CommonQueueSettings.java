@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  * @param instance this instance, alone or in a share group
  * @param publisher the properties that identify a message's publisher
  * @param problem what is wrong with the source of a queue that was created at runtime
+ * @param written what the file says about its retention
  */
 public record CommonQueueSettings(
         @Nullable BrokerSettings source,
         Instance instance,
         Publisher publisher,
-        @Nullable String problem) {
+        @Nullable String problem,
+        Retention.Written written) {
 
     public CommonQueueSettings {
         // A queue reconnects when these settings change, and it never publishes to its source.
@@ -48,7 +50,13 @@ public record CommonQueueSettings(
                         configuration.queues().fromProperty(),
                         configuration.queues().usernameProperty()),
                 problem.map(rule -> "its source '" + Printable.of(name) + "' " + rule)
-                        .orElse(null));
+                        .orElse(null),
+                Retention.Written.of(configuration, queue.name()));
+    }
+
+    /** Whether a queue can change from these settings to the others without reconnecting. */
+    public boolean subscribesLike(CommonQueueSettings other) {
+        return equals(new CommonQueueSettings(other.source, other.instance, other.publisher, other.problem, written));
     }
 
     public boolean hasSession() {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Tracks which logs belong to which bridge, across renames and changes of the partition count. A bridge's logs are
@@ -38,8 +39,14 @@ public interface BridgeLogs {
     /** The stored logs of a bridge that may no longer be configured. */
     Optional<LogId> find(String bridge);
 
+    /** The names of all bridges that may have stored logs. Touches no storage. */
+    Set<String> names();
+
     /** Moves the logs of a renamed bridge in front of those under {@code root}. All must be closed. */
     void adopt(LogId root, LogId former);
+
+    /** How many of the oldest {@link Layout#earlier} generations were adopted when the bridge had a queue already. */
+    int recoveredGenerations(LogId root);
 
     /** Starts a new generation if the partition count changed. All logs must be closed. */
     Layout prepare(LogId root, int partitions);

@@ -78,15 +78,15 @@ public interface PartitionLog {
     /**
      * The limit of {@link Totals#diskShare} as of the last {@link #checkFreeSpace} or append.
      *
-     * @param guaranteedBytes the limit unless {@link PartitionSettings#growth} and the free space allow more
+     * @param guaranteedBytes the limit, unless {@link PartitionSettings#growth} makes it follow the free space
      */
     default long sizeLimit(long guaranteedBytes) {
         return guaranteedBytes;
     }
 
-    /** Whether the log is so large that it needs {@link #checkFreeSpace} about every second. */
-    default boolean dependsOnFreeSpace() {
-        return false;
+    /** When an idle log needs the next {@link #checkFreeSpace}; {@link Long#MAX_VALUE} for never. */
+    default long nanosUntilFreeSpaceCheck() {
+        return Long.MAX_VALUE;
     }
 
     default void checkFreeSpace() {}

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -51,6 +52,21 @@ final class KafkaBridgeLogs implements BridgeLogs {
         return Optional.of(root(bridge)).filter(root -> !generations(root).isEmpty());
     }
 
+    @Override
+    public Set<String> names() {
+        return units.table().units().keySet().stream()
+                .filter(key -> key.startsWith(PREFIX))
+                .map(key -> key.substring(PREFIX.length()))
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public int recoveredGenerations(LogId root) {
+        return (int) generations(root).stream()
+                .filter(generation -> Boolean.TRUE.equals(generation.recovered()))
+                .count();
+    }
+
     private List<Generation> generations(LogId root) {
         Unit unit = units.find(root);
         return unit == null ? List.of() : unit.generations();
@@ -72,9 +88,10 @@ final class KafkaBridgeLogs implements BridgeLogs {
                                 former.location(),
                                 old.withLogs(List.of(), old.deadLetters()).withDelivered(null));
             }
+            Stream<Generation> adopted = old.generations().stream()
+                    .map(generation -> unit.generations().isEmpty() ? generation : generation.asRecovered());
             return unit.withLogs(
-                            Stream.concat(old.generations().stream(), unit.generations().stream())
-                                    .toList(),
+                            Stream.concat(adopted, unit.generations().stream()).toList(),
                             unit.deadLetters() == null ? old.deadLetters() : unit.deadLetters())
                     .withDelivered(unit.delivered() == null ? old.delivered() : unit.delivered());
         });
@@ -140,9 +157,9 @@ final class KafkaBridgeLogs implements BridgeLogs {
 
     @Override
     public List<OrphanQueue> orphans(Collection<LogId> inUse) {
-        return units.table().units().keySet().stream()
-                .filter(key -> key.startsWith(PREFIX))
-                .map(LogId::new)
+        return names().stream()
+                .sorted()
+                .map(KafkaBridgeLogs::root)
                 .filter(root -> exists(root) && !inUse.contains(root))
                 .map(root -> new OrphanQueue(
                         root.location().substring(PREFIX.length()),

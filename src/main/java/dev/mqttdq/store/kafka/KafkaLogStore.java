@@ -195,7 +195,8 @@ final class KafkaLogStore implements LogStore {
                 generation.partitions().stream()
                         .filter(index -> !deleted.equals(new TopicPartition(generation.topic(), index)))
                         .toList(),
-                generation.byEdgeNode());
+                generation.byEdgeNode(),
+                generation.recovered());
     }
 
     /** The size of a log when it was last closed. Asking Kafka would need a cluster-wide ACL. */

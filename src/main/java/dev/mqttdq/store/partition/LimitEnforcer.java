@@ -68,7 +68,7 @@ final class LimitEnforcer {
 
     /** Whether a message is too old to be dispatched or kept. */
     boolean isTooOld(long arrivedAtMillis) {
-        return limits.retentionMillis() != Long.MAX_VALUE && clock.millis() >= tooOldAt(arrivedAtMillis);
+        return retentionMillis() != Long.MAX_VALUE && clock.millis() >= tooOldAt(arrivedAtMillis);
     }
 
     /** A message was appended or released. */
@@ -76,21 +76,33 @@ final class LimitEnforcer {
         earliestArrival = Math.min(earliestArrival, arrivedAtMillis);
     }
 
+    private long retentionMillis() {
+        boolean dependsOnIndex = limits.fullIndexRetentionMillis() != limits.retentionMillis();
+        return dependsOnIndex && content.indexes().lacksKeys()
+                ? limits.fullIndexRetentionMillis()
+                : limits.retentionMillis();
+    }
+
     private long tooOldAt(long arrivedAtMillis) {
-        if (limits.retentionMillis() == Long.MAX_VALUE) {
+        if (retentionMillis() == Long.MAX_VALUE) {
             return Long.MAX_VALUE;
         }
         if (arrivedAtMillis == Long.MIN_VALUE || arrivedAtMillis == Long.MAX_VALUE) {
             return arrivedAtMillis;
         }
         long arrival = AgeClock.corrected(clock, arrivedAtMillis);
-        long at = arrival + limits.retentionMillis();
+        long at = arrival + retentionMillis();
         return at < arrival ? Long.MAX_VALUE : at;
     }
 
     @Nullable
     BiConsumer<StoredMessage, DropReason> evictionHandler() {
         return limits.evictionHandler();
+    }
+
+    /** Whether a message that is evicted for this reason goes to the eviction handler. */
+    boolean isHandled(DropReason reason) {
+        return limits.evictionHandler() != null && (reason == DropReason.TOO_OLD || !limits.handlesOnlyAge());
     }
 
     /** False while the eviction handler must first settle the messages that it has. */

@@ -25,8 +25,6 @@ final class LogWriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogWriter.class);
 
-    private static final Duration FREE_SPACE_CHECK = Duration.ofSeconds(1);
-
     private static final Duration CHECKPOINT_DELAY = Duration.ofMillis(50);
 
     /** The delay of a checkpoint that has no new settlements, and only records the end offset. */
@@ -102,17 +100,15 @@ final class LogWriter {
 
     /** Runs one bounded step of all limits, which may have been lowered. */
     void enforceLimits() {
-        if (log.dependsOnFreeSpace()) {
-            log.checkFreeSpace();
-        }
-        content.limits().step(settings.growth() == PartitionSettings.Growth.DEAD_LETTERS ? log.sizeLimit(0) : -1);
+        log.checkFreeSpace();
+        content.limits().step(holdsDeadLetters() ? log.sizeLimit(0) : -1);
         trimming = isOverflowing() && dropOverflow(LimitEnforcer.DROPS_PER_STEP, 0) == LimitEnforcer.DROPS_PER_STEP;
     }
 
     /** The time until {@link #enforceLimits} has work. */
     long limitsWaitNanos() {
         long wait = trimming ? 0 : content.limits().waitNanos();
-        return log.dependsOnFreeSpace() ? Math.min(wait, FREE_SPACE_CHECK.toNanos()) : wait;
+        return Math.min(wait, log.nanosUntilFreeSpaceCheck());
     }
 
     /**
@@ -135,21 +131,27 @@ final class LogWriter {
     }
 
     private void logOverflow(long dropped) {
-        boolean followsFreeSpace = log.dependsOnFreeSpace();
+        boolean followsFreeSpace = settings.growth() != PartitionSettings.Growth.NONE
+                && !context.logs().isRemote();
         LOG.warn(
                 "mqtt_dq_buffer_overflow bridge={} partition={} dropped={}: the oldest messages are dropped {}",
                 context.id().bridge(),
                 context.id().index(),
                 dropped,
-                followsFreeSpace ? "to keep a quarter of the volume free" : "to stay within max_total_bytes");
+                followsFreeSpace ? "to keep space free on the volume" : "to stay within max_total_bytes");
     }
 
     boolean isOverflowing() {
         return !settings.waitsWhenFull() && log.totals().diskShare() > sizeLimit();
     }
 
+    private boolean holdsDeadLetters() {
+        return settings.growth() == PartitionSettings.Growth.DEAD_LETTERS;
+    }
+
+    /** Dead letters do not overflow: their automatic limit only raises the one of {@link LimitEnforcer}. */
     private long sizeLimit() {
-        return log.sizeLimit(settings.maxTotalBytes());
+        return holdsDeadLetters() ? settings.maxTotalBytes() : log.sizeLimit(settings.maxTotalBytes());
     }
 
     /** How much may be appended now; 0 if appends have to wait. An empty partition always accepts a message. */

@@ -244,7 +244,8 @@ final class PartitionContent {
      * saturated.
      */
     void evict(StoredRecord record, DropReason reason) {
-        BiConsumer<StoredMessage, DropReason> evictionHandler = limits.evictionHandler();
+        BiConsumer<StoredMessage, DropReason> evictionHandler =
+                limits.isHandled(reason) ? limits.evictionHandler() : null;
         if (evictionHandler == null && trimsHistory(reason)) {
             StoredMessage trimmed = decode(record);
             if (trimmed == null) {
@@ -261,7 +262,12 @@ final class PartitionContent {
             return;
         }
         StoredMessage message = limits.canEvict() ? decode(record) : null;
-        if (message != null) {
+        if (message != null
+                && settings.limits().handlesOnlyAge()
+                && message.message().hasOutcomeType()) {
+            // An outcome only records what became of another message. As dead letters they would warn for ever.
+            drop(record, DropReason.REPLACED);
+        } else if (message != null) {
             indexes.reportEviction(record.offset(), reason);
             dispatched.add(record.offset(), record);
             indexes.removed(record.offset());
@@ -448,7 +454,8 @@ final class PartitionContent {
     @Nullable
     StoredMessage decode(StoredRecord record) {
         try {
-            return record.decode();
+            StoredMessage stored = record.decode();
+            return settings.recovered() ? stored.asRecovered() : stored;
         } catch (StorageException e) {
             if (e.kind() != Kind.CORRUPT) {
                 throw e;

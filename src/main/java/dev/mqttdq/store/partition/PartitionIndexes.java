@@ -192,10 +192,15 @@ final class PartitionIndexes {
             return "the group index is full, so the newest " + (log.totals().messages() - groups.messages())
                     + " messages, of any group, wait until older ones leave the queue; nothing is lost; raise -Xmx";
         }
-        if (keys != null && keys.isIncomplete(settled)) {
+        if (lacksKeys()) {
             return "the key index is full, so newer messages do not replace older ones for some keys; nothing is lost; raise -Xmx";
         }
         return null;
+    }
+
+    /** Whether messages are queued whose keys did not fit the index. */
+    boolean lacksKeys() {
+        return keys != null && keys.isIncomplete(settled);
     }
 
     /** Adds a newly stored message, which may replace an earlier one. */

@@ -1,7 +1,6 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Departure;
-import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
@@ -169,12 +168,15 @@ final class Settlements {
 
     /** A limit drops its messages again at the next start. But an acknowledged or deleted one must not return. */
     void close() {
-        List<Settlement> definite = List.of(
-                Settlement.PUBLISHED, Settlement.dropped(DropReason.DELETED), Settlement.dropped(DropReason.EXPORTED));
-        if (waiting.values().stream().anyMatch(one -> one.dispatched || definite.contains(one.settlement))) {
+        if (waiting.values().stream().anyMatch(one -> one.dispatched || isDefinite(one.settlement))) {
             countSkipped(waiting.size());
             settleUpTo(lastNumber);
         }
+    }
+
+    private static boolean isDefinite(Settlement settlement) {
+        return !(settlement instanceof Settlement.Dropped dropped)
+                || dropped.reason().isByOperator();
     }
 
     private void countSkipped(long count) {

@@ -41,7 +41,7 @@ class LossesTest {
     void excludeIntentionalDrops() {
         lose(DropReason.EXPIRED, 3);
         lose(DropReason.DELETED, 3);
-        lose(DropReason.PURGED, 3);
+        lose(DropReason.DELETED, 3);
 
         assertThat(at(1)).isNull();
     }

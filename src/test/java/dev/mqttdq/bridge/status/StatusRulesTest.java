@@ -247,8 +247,7 @@ class StatusRulesTest {
                 .isEqualTo("Expected bridge workers are missing: not authorized");
         assertThat(StatusRules.reason(flags(true, false, false, false).snapshot()))
                 .isEqualTo("Cluster aggregation is partial");
-        assertThat(StatusRules.reason(disabled(Errors.NONE).snapshot()))
-                .isEqualTo("Bridge disabled in config; workers stopped and queue purged");
+        assertThat(StatusRules.reason(disabled(Errors.NONE).snapshot())).isEqualTo("Disabled");
     }
 
     @Test
@@ -278,7 +277,7 @@ class StatusRulesTest {
 
         assertThat(StatusRules.status(bridge.snapshot())).isEqualTo(BridgeStatus.DISABLED);
         assertThat(StatusRules.reason(bridge.snapshot()))
-                .isEqualTo("Bridge disabled in config; workers stopped, queue not yet purged: cannot delete /q");
+                .isEqualTo("Disabled; its queue is not set aside yet: cannot delete /q");
     }
 
     private static Condition disabled(Errors errors) {

@@ -56,7 +56,8 @@ class CommonQueueSettingsTest {
     }
 
     private LocalSubscription subscription(String queue, String id, Instance instance) {
-        CommonQueueSettings environment = new CommonQueueSettings(LOCAL, instance, new Publisher(null, null), null);
+        CommonQueueSettings environment = new CommonQueueSettings(
+                LOCAL, instance, new Publisher(null, null), null, new Retention.Written(false, false));
         return environment.subscription(
                 new QueueDefinition(QueueService.regular(queue, "orders/#"), id, false),
                 new SessionStore(new DiskCatalog(directory), "sessions.properties"));

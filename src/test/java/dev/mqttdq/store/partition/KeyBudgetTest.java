@@ -1,7 +1,9 @@
 package dev.mqttdq.store.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.QueueLimits;
@@ -27,6 +29,22 @@ class KeyBudgetTest {
             StoreThreads::new,
             Runnable::run,
             new PartitionQueues.Limits(2, Integer.MAX_VALUE));
+
+    @Test
+    void oldValuesExpireOnlyWhileTheIndexIsFull() {
+        long any = Long.MAX_VALUE;
+        QueueLimits limits = new QueueLimits(any, any, any, null, any, any, 0, false);
+        try (QueueFixture queue =
+                QueueFixture.open(directory, PartitionSettings.ofQueue(true, false, limits), queues)) {
+            queue.appendKeyed("a", "a1");
+            queue.appendKeyed("b", "b1");
+            assertThat(queue.settledSnapshot().messages()).isEqualTo(2);
+
+            queue.appendKeyed("c", "c1");
+
+            await().until(() -> queue.counters.drop(DropReason.TOO_OLD) >= 2);
+        }
+    }
 
     @Test
     void keysBeyondTheBudgetKeepAllValuesInOrderAndAreReportedUntilTheyAreDelivered() {

@@ -108,6 +108,11 @@ public final class BridgeDirectories implements BridgeLogs {
                 .map(DiskLogStore::id);
     }
 
+    @Override
+    public synchronized Set<String> names() {
+        return Set.copyOf(known.values());
+    }
+
     /** Whether a crash or an I/O error came between the rename of this directory and the update of its marker. */
     private boolean isHalfAdopted(Path former) {
         QueueLayout before = new QueueLayout(former, disk);
@@ -137,6 +142,11 @@ public final class BridgeDirectories implements BridgeLogs {
         if (!left.exists()) {
             update(next -> next.remove(directory(former)));
         }
+    }
+
+    @Override
+    public int recoveredGenerations(LogId root) {
+        return new QueueLayout(directory(root), disk).recoveredGenerations();
     }
 
     @Override

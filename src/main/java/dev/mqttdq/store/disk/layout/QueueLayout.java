@@ -29,7 +29,8 @@ import java.util.stream.IntStream;
  *
  * <pre>
  * &lt;base_dir&gt;/&lt;bridge&gt;/mqttdq.mark             {@link DirectoryMarker}, with the name of the bridge
- *                     /layout.properties      partitions = n, generation = g, sparkplug = edge-node
+ *                     /layout.properties      partitions = n, generation = g, sparkplug = edge-node,
+ *                                             recovered_below = r
  *                     /0 … /n-1               the current partitions
  *                     /surplus-&lt;g&gt;-&lt;i&gt;        partition i of an earlier generation g
  *                     /shared-journal         see {@link SharedJournals}
@@ -52,6 +53,9 @@ public final class QueueLayout {
     private static final String SURPLUS = "surplus-\\d{1,9}-\\d{1,9}";
     /** Marks a current generation that has each Sparkplug edge node in one partition. Earlier releases ignore it. */
     private static final String SPARKPLUG = "sparkplug";
+
+    /** The generations below this number were adopted when the bridge had a queue already. */
+    private static final String RECOVERED_BELOW = "recovered_below";
 
     private static final String DEAD = "dead";
     private static final String DELIVERED = "delivered";
@@ -137,6 +141,9 @@ public final class QueueLayout {
             other.renumber(generations.size());
         }
         int number = other.oldestGeneration();
+        if (!generations.isEmpty()) {
+            other.markRecoveredBelow(number);
+        }
         for (List<Path> partitions : generations) {
             number--;
             for (Path partition : partitions) {
@@ -156,6 +163,25 @@ public final class QueueLayout {
         }
     }
 
+    private void markRecoveredBelow(int generation) {
+        Properties layout = read();
+        if (layout.containsKey("partitions") && recoveredBelow(layout) < generation) {
+            layout.setProperty(RECOVERED_BELOW, Integer.toString(generation));
+            write(layout);
+        }
+    }
+
+    private static int recoveredBelow(Properties layout) {
+        return Integer.parseInt(layout.getProperty(RECOVERED_BELOW, "0"));
+    }
+
+    int recoveredGenerations() {
+        int below = recoveredBelow(read());
+        return (int) surplus().stream()
+                .filter(generation -> number(generation.get(0), 1) < below)
+                .count();
+    }
+
     /** Makes room before generation 1, where disk format 1 starts. Newest first, so that a crash keeps the order. */
     private void renumber(int room) throws IOException {
         int shift = generation(read()) + room;
@@ -167,6 +193,9 @@ public final class QueueLayout {
                 String name = "surplus-" + (number(partition, 1) + shift) + "-" + number(partition, 2);
                 disk.move(partition, directory.resolve(name));
             }
+        }
+        if (read().containsKey(RECOVERED_BELOW)) {
+            markRecoveredBelow(recoveredBelow(read()) + shift);
         }
     }
 
@@ -343,11 +372,19 @@ public final class QueueLayout {
 
     private void write(int partitions, int generation, boolean byEdgeNode) {
         Properties layout = new Properties();
+        int recoveredBelow = recoveredBelow(read());
+        if (recoveredBelow > 0) {
+            layout.setProperty(RECOVERED_BELOW, Integer.toString(recoveredBelow));
+        }
         if (byEdgeNode) {
             layout.setProperty(SPARKPLUG, "edge-node");
         }
         layout.setProperty("partitions", Integer.toString(partitions));
         layout.setProperty("generation", Integer.toString(generation));
+        write(layout);
+    }
+
+    private void write(Properties layout) {
         new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory, disk), FILE);
     }
 }

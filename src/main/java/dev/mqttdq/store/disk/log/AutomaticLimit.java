@@ -1,138 +1,184 @@
 package dev.mqttdq.store.disk.log;
 
+import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Growth;
-import dev.mqttdq.store.disk.file.PartitionDirectory;
-import dev.mqttdq.store.disk.segment.Segments;
-import dev.mqttdq.store.engine.Totals;
+import dev.mqttdq.store.disk.log.VolumePressure.Usage;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.function.Supplier;
 
 /**
- * Lets a log exceed its size limit while the volume has room; see {@link Growth}. A backlog then keeps the size that it
- * has reached, so the files of another program do not cut it. It gives up a segment only if the service's own growth or
- * a quota has stopped a write on the volume. Belongs to the partition's thread.
+ * The size limit of a log that follows the free space; see {@link Growth}. The log may always grow to its floor, and
+ * beyond it while the volume has room. It then keeps the size that it has reached, until {@link VolumePressure} asks it
+ * to give way. Belongs to the partition's thread.
  */
 final class AutomaticLimit {
 
-    /** A backlog leaves this fraction of the volume free. */
-    private static final int BACKLOG_DIVISOR = 4;
-
-    /** Dead letters leave more, so they yield before a backlog does. */
+    /** Dead letters grow beyond their floor while this fraction of the volume is free. */
     private static final int DEAD_LETTER_DIVISOR = 3;
 
-    /** A small log needs the free space only for its reports. */
-    private static final long SMALL_LOG_CHECK_MILLIS = 1_000;
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration CHECK_INTERVAL_GIVING_WAY = Duration.ofMillis(50);
 
-    private final PartitionDirectory directory;
-    private final Segments segments;
+    /** A smaller log cannot free space worth a periodic check. */
+    private static final long MIN_WATCHED_BYTES = 256 * 1024;
+
+    /** The files of a log. */
+    interface LogFiles {
+        /** The unsettled messages' share of the files. */
+        long diskShare();
+
+        /** The part of {@link #diskShare} in the oldest segment. */
+        long oldestShare();
+
+        long fileBytes();
+
+        /** Whether a segment is empty, but not deleted yet. */
+        boolean awaitsDeletion();
+    }
+
+    private final LogFiles files;
+    private final Supplier<VolumeSpace> measure;
     private final InstantSource clock;
-    private final long maxGuaranteedBytes;
 
     private VolumePressure pressure;
+    private VolumePressure.Member member;
     private Growth growth = Growth.NONE;
     private long guaranteedBytes;
     private boolean drops;
 
-    /** The largest size that the backlog was allowed to have since it last was within its guaranteed size. */
+    /** False for a queue that is set aside, and for an earlier generation of partitions. */
+    private boolean hasLimit;
+
+    /** Copies for a replay shrink as the backlog grows, so they take no share of the volume. */
+    private boolean takesShare;
+
+    private long floorBytes;
+
+    /** The largest size that the log was allowed to have since it last was within its floor. */
     private long reachedBytes;
 
-    private long allowedBytes;
+    private long limitBytes;
+    private boolean givingWay;
     private long checkedAtMillis;
-    private long reportedBytes;
 
-    AutomaticLimit(PartitionDirectory directory, Segments segments, DiskLog.Context context) {
-        this.directory = directory;
-        this.segments = segments;
-        clock = context.clock();
-        maxGuaranteedBytes = context.sizes().guaranteedBytes();
-        pressure = new VolumePressure(clock);
-        reportedBytes = segments.totals().diskShare();
+    /** @param pressure stands in until {@link #join} */
+    AutomaticLimit(LogFiles files, Supplier<VolumeSpace> measure, VolumePressure pressure, InstantSource clock) {
+        this.files = files;
+        this.measure = measure;
+        this.pressure = pressure;
+        this.clock = clock;
+        member = pressure.join();
     }
 
     /** Joins the other logs of its volume. */
-    void share(VolumePressure ofVolume) {
+    void join(VolumePressure ofVolume) {
+        pressure.leave(member);
         pressure = ofVolume;
+        member = ofVolume.join();
+        restart();
+    }
+
+    void close() {
+        pressure.leave(member);
     }
 
     void configure(PartitionSettings settings) {
-        long limit = settings.growth() == Growth.DEAD_LETTERS
+        guaranteedBytes = settings.growth() == Growth.DEAD_LETTERS
                 ? settings.limits().maxMessageBytes()
-                : settings.maxTotalBytes();
-        guaranteedBytes = Math.min(limit, maxGuaranteedBytes);
+                : Math.min(settings.maxTotalBytes(), StorageSettings.GUARANTEED_TOTAL_BYTES);
         drops = !settings.waitsWhenFull();
+        hasLimit = settings.growth() == Growth.DEAD_LETTERS || settings.maxTotalBytes() != Long.MAX_VALUE;
+        takesShare = settings.use() != PartitionSettings.Use.KEPT_COPIES;
         if (settings.growth() != growth) {
             growth = settings.growth();
-            // What an earlier process or a written limit has kept counts as reached.
-            allowedBytes = segments.totals().diskShare();
-            reachedBytes = 0;
-            check();
+            restart();
+        }
+    }
+
+    /** What an earlier process or a written limit has kept counts as reached. */
+    private void restart() {
+        limitBytes = files.diskShare();
+        reachedBytes = 0;
+        endGivingWay();
+        sizeChanged();
+        if (growth != Growth.NONE) {
+            updateLimit(space());
         }
     }
 
     long limit(long configuredBytes) {
-        if (growth == Growth.NONE || configuredBytes == Long.MAX_VALUE) {
-            return configuredBytes;
-        }
-        return Math.max(Math.min(configuredBytes, maxGuaranteedBytes), allowedBytes);
+        return growth == Growth.NONE ? configuredBytes : limitBytes;
     }
 
-    /** Whether the free space may soon decide about drops. */
-    boolean isNear() {
-        Totals totals = segments.totals();
-        long bytes = growth == Growth.DEAD_LETTERS ? totals.bytes() : totals.diskShare();
-        return growth != Growth.NONE && bytes > guaranteedBytes / 2;
-    }
-
-    void beforeAppend(long bytes) {
-        // No drop may rest on an earlier measurement.
-        boolean mayDrop = isNear() || bytes > guaranteedBytes / 4;
-        if (mayDrop || Math.abs(clock.millis() - checkedAtMillis) >= SMALL_LOG_CHECK_MILLIS) {
-            check();
-        }
-    }
-
-    /** Reports the log's growth to its volume, whatever kind of limit it has. */
+    /** Reports the log's size to its volume, whatever kind of limit it has. */
     void sizeChanged() {
-        long bytes = segments.totals().diskShare();
-        pressure.grown(bytes - reportedBytes);
-        reportedBytes = bytes;
+        long oldest = drops && growth != Growth.NONE ? files.oldestShare() : 0;
+        pressure.update(member, new Usage(growth, guaranteedBytes, takesShare ? files.diskShare() : 0, oldest));
     }
 
     /** @param byFileSystem false if the service has refused it, to keep its reserve */
-    void writeRefused(boolean byFileSystem) {
-        pressure.writeRefused(byFileSystem && freeBytesAbove(BACKLOG_DIVISOR) > 0);
+    void writeRefused(long bytes, boolean byFileSystem) {
+        boolean hasRoom = measure.get().freeBytesAbove(VolumePressure.BACKLOG_DIVISOR) > 0;
+        pressure.writeRefused(bytes, byFileSystem && hasRoom);
     }
 
+    /** The time until {@link #check} is needed, unless the log changes; {@link Long#MAX_VALUE} for never. */
+    long nanosUntilCheck() {
+        if (givingWay) {
+            return CHECK_INTERVAL_GIVING_WAY.toNanos();
+        }
+        boolean isWatched = growth != Growth.NONE && files.diskShare() > Math.min(MIN_WATCHED_BYTES, floorBytes / 2);
+        return isWatched ? CHECK_INTERVAL.toNanos() : Long.MAX_VALUE;
+    }
+
+    /** Follows the free space. No drop may rest on an earlier measurement, so only a small log skips some. */
     void check() {
+        boolean isSmall = files.diskShare() <= floorBytes / 2;
+        boolean isFresh = Math.abs(clock.millis() - checkedAtMillis) < CHECK_INTERVAL.toMillis();
+        if (growth == Growth.NONE || (isSmall && isFresh && !givingWay)) {
+            return;
+        }
         checkedAtMillis = clock.millis();
-        if (growth == Growth.BACKLOG) {
-            allowedBytes = allowanceOfBacklog();
-        } else if (growth == Growth.DEAD_LETTERS) {
-            // The files include dropped letters whose space is about to be freed.
-            long bytes = segments.totals().fileBytes() + freeBytesAbove(DEAD_LETTER_DIVISOR);
-            allowedBytes = pressure.hasQuota() ? 0 : Math.max(0, bytes);
+        sizeChanged();
+        if (givingWay && files.diskShare() <= limitBytes && !files.awaitsDeletion()) {
+            endGivingWay();
+        }
+        VolumeSpace space = space();
+        updateLimit(space);
+        if (!givingWay && pressure.beginGivingWay(member, space)) {
+            givingWay = true;
+            reachedBytes = files.diskShare() - files.oldestShare();
+            limitBytes = reachedBytes;
         }
     }
 
-    private long allowanceOfBacklog() {
-        long bytes = segments.totals().diskShare();
-        reachedBytes = bytes <= guaranteedBytes ? 0 : Math.max(reachedBytes, Math.min(bytes, allowedBytes));
-        long spare = freeBytesAbove(BACKLOG_DIVISOR);
-        if (spare > 0 && !pressure.hasQuota()) {
-            pressure.hasRoom();
-            return Math.max(reachedBytes, bytes + spare);
-        }
-        // Only a whole segment frees space.
-        long oldest = segments.oldestShare();
-        if (drops && bytes - oldest >= guaranteedBytes && pressure.tryRelieve(oldest)) {
-            reachedBytes = bytes - oldest;
-        }
-        return reachedBytes;
+    private void endGivingWay() {
+        givingWay = false;
+        pressure.gaveWay(member);
     }
 
-    /** Negative if less than this fraction of the volume is free. */
-    private long freeBytesAbove(int divisor) {
-        long usable = Math.min(Long.MAX_VALUE / 4, directory.disk().usableBytes(directory.path()));
-        return usable - directory.disk().totalBytes(directory.path()) / divisor;
+    private VolumeSpace space() {
+        VolumeSpace measured = measure.get();
+        return pressure.hasQuota() ? measured.exhausted() : measured;
+    }
+
+    private void updateLimit(VolumeSpace space) {
+        floorBytes = pressure.floorBytes(member, space);
+        if (!hasLimit) {
+            limitBytes = givingWay ? reachedBytes : Long.MAX_VALUE;
+            return;
+        }
+        long bytes = files.diskShare();
+        reachedBytes = bytes <= floorBytes ? 0 : Math.max(reachedBytes, Math.min(bytes, limitBytes));
+        boolean isDeadLetters = growth == Growth.DEAD_LETTERS;
+        long spare = space.freeBytesAbove(isDeadLetters ? DEAD_LETTER_DIVISOR : VolumePressure.BACKLOG_DIVISOR);
+        if (isDeadLetters && spare < 0 && !pressure.hasQuota() && pressure.hasBacklogNearFloor(space)) {
+            // Otherwise a backlog would drop messages to keep room for them. The files include dropped letters whose
+            // space is about to be freed.
+            reachedBytes = Math.min(reachedBytes, files.fileBytes() + spare);
+        }
+        limitBytes = Math.max(floorBytes, spare > 0 ? Math.max(reachedBytes, bytes + spare) : reachedBytes);
     }
 }

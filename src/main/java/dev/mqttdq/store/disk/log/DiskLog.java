@@ -76,7 +76,38 @@ final class DiskLog implements PartitionLog {
             VolumeUsage usage,
             CompressionSlots compressionSlots,
             Map<String, VolumePressure> pressures,
-            DiskLogStore.Sizes sizes) {}
+            DiskLogStore.Sizes sizes) {
+
+        VolumePressure newPressure() {
+            return new VolumePressure(clock, sizes.floorBytes());
+        }
+
+        VolumePressure pressureOf(String volume) {
+            return pressures.computeIfAbsent(volume, any -> newPressure());
+        }
+    }
+
+    private record SegmentFiles(Segments segments) implements AutomaticLimit.LogFiles {
+        @Override
+        public long diskShare() {
+            return segments.totals().diskShare();
+        }
+
+        @Override
+        public long oldestShare() {
+            return segments.oldestShare();
+        }
+
+        @Override
+        public long fileBytes() {
+            return segments.totals().fileBytes();
+        }
+
+        @Override
+        public boolean awaitsDeletion() {
+            return segments.hasConsumed(Long.MAX_VALUE);
+        }
+    }
 
     private final PartitionDirectory directory;
     private final InstantSource clock;
@@ -91,8 +122,7 @@ final class DiskLog implements PartitionLog {
     private final Compressor compressor;
     private final Headroom headroom;
     private final AutomaticLimit automaticLimit;
-    private final VolumeUsage volumes;
-    private final Map<String, VolumePressure> pressures;
+    private final Context context;
     private VolumeUsage.@Nullable Entry usage;
     private PartitionSettings settings;
     private boolean compactionDue = true;
@@ -104,10 +134,9 @@ final class DiskLog implements PartitionLog {
         this.settings = settings;
         openFiles = context.openFiles();
         maxSegmentBytes = context.sizes().segmentBytes();
-        pressures = context.pressures();
+        this.context = context;
         clock = context.clock();
         headroom = new Headroom(directory, clock);
-        volumes = context.usage();
         recovery = new PartitionRecovery(directory, context.unreadable(), clock);
         directory.mark().claim(any -> true);
         lock = DirectoryLock.acquire(directory.path(), directory.disk(), context.inUse());
@@ -126,7 +155,11 @@ final class DiskLog implements PartitionLog {
             segments.expectScatteredReads(settings.groupLevels() > 0);
             compressor = new Compressor(segments, directory, journal, context, wakeUp);
             compressor.configure(settings);
-            automaticLimit = new AutomaticLimit(directory, segments, context);
+            automaticLimit = new AutomaticLimit(
+                    new SegmentFiles(segments),
+                    () -> VolumeSpace.of(directory.disk(), directory.path()),
+                    context.newPressure(),
+                    clock);
             automaticLimit.configure(settings);
         } catch (RuntimeException | OutOfMemoryError e) {
             if (opened != null) {
@@ -159,9 +192,9 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public void identify(PartitionId id, String volume) {
-        usage = volumes.add(volume, id.owner());
+        usage = context.usage().add(volume, id.owner());
         compressor.setVolume(volume);
-        automaticLimit.share(pressures.computeIfAbsent(volume, any -> new VolumePressure(clock)));
+        automaticLimit.join(context.pressureOf(volume));
         updateUsage();
     }
 
@@ -198,8 +231,8 @@ final class DiskLog implements PartitionLog {
     }
 
     @Override
-    public boolean dependsOnFreeSpace() {
-        return automaticLimit.isNear();
+    public long nanosUntilFreeSpaceCheck() {
+        return automaticLimit.nanosUntilCheck();
     }
 
     @Override
@@ -259,7 +292,7 @@ final class DiskLog implements PartitionLog {
     @Override
     public CompletableFuture<int[]> append(List<Append> batch) {
         long bytes = batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES;
-        automaticLimit.beforeAppend(bytes);
+        automaticLimit.check();
         requireRoom(bytes);
         try {
             journal.prepare(segments.endOffset(), settings.syncAlways());
@@ -269,7 +302,7 @@ final class DiskLog implements PartitionLog {
             return CompletableFuture.completedFuture(sizes);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.FULL) {
-                automaticLimit.writeRefused(true);
+                automaticLimit.writeRefused(bytes, true);
             }
             throw e;
         }
@@ -279,7 +312,7 @@ final class DiskLog implements PartitionLog {
         try {
             headroom.require(bytes, segments.totals().diskShare());
         } catch (StorageException e) {
-            automaticLimit.writeRefused(false);
+            automaticLimit.writeRefused(bytes, false);
             if (usage == null) {
                 throw e;
             }
@@ -479,6 +512,7 @@ final class DiskLog implements PartitionLog {
         if (usage != null) {
             usage.remove();
         }
+        automaticLimit.close();
         openFiles.release(this);
         try {
             compressor.stop();

@@ -28,10 +28,10 @@ public final class DiskLogStore implements LogStore {
     private static final Duration LINGER = Duration.ofMillis(20);
 
     /**
-     * The maximum sizes of a segment, whatever its settings, of a shared journal, and of what an automatic limit keeps
-     * without room. Lower ones make a test reach them.
+     * The maximum sizes of a segment, whatever its settings, of a shared journal, and of the floor of an automatic
+     * limit. Lower ones make a test reach them.
      */
-    record Sizes(long segmentBytes, long sharedJournalBytes, long guaranteedBytes) {
+    record Sizes(long segmentBytes, long sharedJournalBytes, long floorBytes) {
         static final Sizes DEFAULT = new Sizes(Long.MAX_VALUE, 4L * 1024 * 1024);
 
         Sizes(long segmentBytes, long sharedJournalBytes) {

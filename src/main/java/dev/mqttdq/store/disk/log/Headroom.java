@@ -36,6 +36,11 @@ final class Headroom {
         this.clock = clock;
     }
 
+    /** With this much free space, every log may write. */
+    static long unrestrictedBytes(long reserveBytes) {
+        return (1 + RESERVES) * reserveBytes;
+    }
+
     /** A message was settled. */
     void progressed() {
         progressed = true;
@@ -55,7 +60,7 @@ final class Headroom {
         }
         usableBytes = directory.disk().usableBytes(directory.path());
         // This runs for each batch, so the common case makes only one system call.
-        if (usableBytes - (1 + RESERVES) * Disk.RESERVE_BYTES >= bytes) {
+        if (usableBytes - unrestrictedBytes(Disk.RESERVE_BYTES) >= bytes) {
             return;
         }
         directory.requireRoom(bytes, false);

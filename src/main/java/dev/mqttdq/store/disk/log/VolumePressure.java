@@ -1,65 +1,217 @@
 package dev.mqttdq.store.disk.log;
 
+import dev.mqttdq.store.PartitionSettings.Growth;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
- * Tells the large backlogs of a volume when they must give way to a write that has failed for lack of space. Small
- * backlogs may grow into the last quarter, so without this they could fill a volume that holds every guaranteed size.
- * Thread-safe.
+ * Divides a volume among its logs. Each log with an automatic limit has a <em>floor</em>, below which it drops nothing.
+ * When the volume is nearly full, whoever has filled it, the logs above their floor give way: dead letters first, then
+ * queues that were set aside, then the largest backlog. They do so one segment at a time, and the volume is measured
+ * again in between, so that no more is dropped than necessary. Thread-safe.
  */
 final class VolumePressure {
 
-    /** A refusal counts for this long, which exceeds the pause between the retries of a write. */
+    /** A backlog grows beyond its floor while this fraction of the volume is free. */
+    static final int BACKLOG_DIVISOR = 4;
+
+    /** Logs give way while less than this fraction of the volume is free. */
+    private static final int SHORTAGE_DIVISOR = 20;
+
+    /** The floor of a backlog is at least this fraction of the free space. */
+    private static final int BACKLOG_FLOOR_DIVISOR = 10;
+
+    private static final int DEAD_LETTER_FLOOR_DIVISOR = 20;
+
+    /** A refused write counts for this long, which exceeds the pause between its retries. */
     private static final long REFUSAL_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    private final InstantSource clock;
+    /** If the log that gives way makes no progress for this long, the next one takes over. */
+    private static final long TURN_MILLIS = Duration.ofSeconds(5).toMillis();
 
-    /** The net growth of all logs since the volume last had room. */
-    private long grownBytes;
+    /**
+     * What a log reports of itself.
+     *
+     * @param guaranteedBytes its floor on a volume that is large enough, but has little room
+     * @param oldestBytes the part of {@code bytes} in its oldest segment; 0 if the log must not drop
+     */
+    record Usage(Growth growth, long guaranteedBytes, long bytes, long oldestBytes) {
+
+        static final Usage NONE = new Usage(Growth.NONE, 0, 0, 0);
+
+        /** Only a whole segment frees space, and the newest always stays. */
+        private boolean canShrinkTo(long floorBytes) {
+            return oldestBytes > 0 && bytes - oldestBytes >= Math.max(1, floorBytes);
+        }
+    }
+
+    private final InstantSource clock;
+    private final long maxFloorBytes;
+    private final List<Member> members = new ArrayList<>();
 
     private long refusedAtMillis;
-    private boolean unanswered;
+    private long refusedBytes;
     private boolean quota;
 
-    VolumePressure(InstantSource clock) {
+    /** A quota hides how much is missing, so each refused write is answered with one segment. */
+    private boolean unanswered;
+
+    /** @param maxFloorBytes lets a test exceed a floor with few messages */
+    VolumePressure(InstantSource clock, long maxFloorBytes) {
         this.clock = clock;
+        this.maxFloorBytes = maxFloorBytes;
     }
 
-    synchronized void grown(long bytes) {
-        grownBytes += bytes;
+    /** One open log. Guarded by its volume. */
+    static final class Member {
+        private Usage usage = Usage.NONE;
+        private boolean givingWay;
+        private long progressedAtMillis;
     }
 
-    synchronized void hasRoom() {
-        grownBytes = 0;
-        unanswered = false;
+    synchronized Member join() {
+        Member member = new Member();
+        members.add(member);
+        return member;
+    }
+
+    synchronized void leave(Member member) {
+        members.remove(member);
+    }
+
+    synchronized void update(Member member, Usage usage) {
+        if (member.givingWay && usage.bytes() < member.usage.bytes()) {
+            member.progressedAtMillis = clock.millis();
+        }
+        member.usage = usage;
     }
 
     /** @param despiteFreeSpace true points to a quota, which the free space does not show */
-    synchronized void writeRefused(boolean despiteFreeSpace) {
+    synchronized void writeRefused(long bytes, boolean despiteFreeSpace) {
+        refusedBytes = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? Math.max(refusedBytes, bytes) : bytes;
         refusedAtMillis = clock.millis();
-        unanswered = true;
         quota = despiteFreeSpace;
+        unanswered = true;
     }
 
     synchronized boolean hasQuota() {
-        return quota && isRecent();
+        return quota && isRecent(refusedAtMillis, REFUSAL_MILLIS);
     }
 
-    /**
-     * Whether the caller must drop this much. It is true once for each refusal, and without a quota only for as much as
-     * the logs have grown.
-     */
-    synchronized boolean tryRelieve(long bytes) {
-        boolean due = unanswered && isRecent();
-        if (due && (quota || grownBytes >= bytes)) {
-            unanswered = false;
-            return true;
+    synchronized long floorBytes(Member member, VolumeSpace space) {
+        return floorBytes(member.usage, space, shareBytes(space));
+    }
+
+    private long floorBytes(Usage usage, VolumeSpace space, long shareBytes) {
+        long floor;
+        if (usage.growth() == Growth.DEAD_LETTERS) {
+            floor = Math.max(space.freeBytes() / DEAD_LETTER_FLOOR_DIVISOR, usage.guaranteedBytes());
+        } else {
+            long ofVolume = Math.min(usage.guaranteedBytes(), shareBytes);
+            floor = Math.max(space.freeBytes() / BACKLOG_FLOOR_DIVISOR, ofVolume);
         }
-        return false;
+        return Math.min(maxFloorBytes, floor);
     }
 
-    private boolean isRecent() {
-        return Math.abs(clock.millis() - refusedAtMillis) < REFUSAL_MILLIS;
+    /** Shares three quarters of the volume equally. What a smaller log does not use goes to the larger ones. */
+    private long shareBytes(VolumeSpace space) {
+        if (space.totalBytes() == 0) {
+            return Long.MAX_VALUE;
+        }
+        long[] sizes = members.stream()
+                .map(member -> member.usage)
+                .filter(usage -> usage.growth() != Growth.SET_ASIDE)
+                .mapToLong(Usage::bytes)
+                .sorted()
+                .toArray();
+        long left = space.totalBytes() - space.totalBytes() / BACKLOG_DIVISOR;
+        for (int i = 0; i < sizes.length - 1; i++) {
+            long equalShare = left / (sizes.length - i);
+            if (sizes[i] >= equalShare) {
+                return equalShare;
+            }
+            left -= sizes[i];
+        }
+        return left;
+    }
+
+    /** Whether a backlog will soon depend on the free space to grow. */
+    synchronized boolean hasBacklogNearFloor(VolumeSpace space) {
+        long share = shareBytes(space);
+        return members.stream()
+                .map(member -> member.usage)
+                .filter(usage -> usage.growth() == Growth.BACKLOG)
+                .anyMatch(usage -> usage.bytes() > floorBytes(usage, space, share) / 4 * 3);
+    }
+
+    /** Whether this log must drop its oldest segment now. If so, the others wait until {@link #gaveWay}. */
+    synchronized boolean beginGivingWay(Member member, VolumeSpace space) {
+        if (!isShort(space) || isAnyGivingWay()) {
+            return false;
+        }
+        if (next(space).filter(member::equals).isEmpty()) {
+            return false;
+        }
+        member.givingWay = true;
+        member.progressedAtMillis = clock.millis();
+        unanswered = false;
+        return true;
+    }
+
+    /** The segment is deleted. */
+    synchronized void gaveWay(Member member) {
+        member.givingWay = false;
+    }
+
+    private boolean isAnyGivingWay() {
+        return members.stream().anyMatch(one -> one.givingWay && isRecent(one.progressedAtMillis, TURN_MILLIS));
+    }
+
+    private boolean isShort(VolumeSpace space) {
+        if (hasQuota()) {
+            return unanswered;
+        }
+        // A failed measurement reports neither a size nor free space, and must not drop anything.
+        return space.totalBytes() > 0 && (space.freeBytesAbove(SHORTAGE_DIVISOR) < 0 || endangersWrites(space));
+    }
+
+    /** On a volume below 2 GB, {@link Headroom} stops writes while more than a twentieth is free. */
+    private boolean endangersWrites(VolumeSpace space) {
+        long refused = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? refusedBytes : 0;
+        long margin = Math.max(space.reserveBytes(), refused);
+        return space.freeBytes() < Headroom.unrestrictedBytes(space.reserveBytes()) + margin;
+    }
+
+    private Optional<Member> next(VolumeSpace space) {
+        long share = shareBytes(space);
+        Optional<Member> backlog = largestAboveFloor(Growth.BACKLOG, space, share);
+        // A queue that is set aside loses its floor if other messages would otherwise be dropped or refused.
+        boolean isNeeded = backlog.isPresent() || endangersWrites(space);
+        Optional<Member> setAside = isNeeded
+                ? largest(Growth.SET_ASIDE, usage -> usage.canShrinkTo(0))
+                : largestAboveFloor(Growth.SET_ASIDE, space, share);
+        return largestAboveFloor(Growth.DEAD_LETTERS, space, share)
+                .or(() -> setAside)
+                .or(() -> backlog);
+    }
+
+    private Optional<Member> largestAboveFloor(Growth growth, VolumeSpace space, long shareBytes) {
+        return largest(growth, usage -> usage.canShrinkTo(floorBytes(usage, space, shareBytes)));
+    }
+
+    private Optional<Member> largest(Growth growth, Predicate<Usage> canShrink) {
+        return members.stream()
+                .filter(member -> !member.givingWay && member.usage.growth() == growth)
+                .filter(member -> canShrink.test(member.usage))
+                .max(Comparator.comparingLong(member -> member.usage.bytes()));
+    }
+
+    private boolean isRecent(long millis, long spanMillis) {
+        return Math.abs(clock.millis() - millis) < spanMillis;
     }
 }

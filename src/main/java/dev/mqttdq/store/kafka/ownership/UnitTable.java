@@ -52,7 +52,7 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
 
         public Unit withNextGeneration(int partitions, boolean byEdgeNode) {
             Generation next = new Generation(
-                    nextTopic(), IntStream.range(0, partitions).boxed().toList(), byEdgeNode);
+                    nextTopic(), IntStream.range(0, partitions).boxed().toList(), byEdgeNode, null);
             return new Unit(
                     id,
                     slot,
@@ -85,11 +85,20 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
     /**
      * @param partitions those that have not been deleted
      * @param byEdgeNode true if it is known to have each Sparkplug edge node in one partition; earlier releases omit it
+     * @param recovered true if it was adopted when the bridge had a queue already; absent otherwise
      */
     public record Generation(
             String topic,
             List<Integer> partitions,
-            @Nullable Boolean byEdgeNode) {}
+            @Nullable Boolean byEdgeNode,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            Boolean recovered) {
+
+        public Generation asRecovered() {
+            return new Generation(topic, partitions, byEdgeNode, true);
+        }
+    }
 
     static UnitTable decode(Optional<byte[]> document) {
         if (document.isEmpty()) {

@@ -8,6 +8,7 @@ import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Growth;
+import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueFixture;
 import dev.mqttdq.store.QueueLimits;
 import dev.mqttdq.store.partition.PartitionQueues;
@@ -158,18 +159,31 @@ class AutomaticLimitTest {
     }
 
     @Test
-    void aDiskThatAnotherProgramHasFilledKeepsTheBacklog() {
+    void onAFullVolumeABacklogGivesWayDownToItsFloor() {
         try (QueueFixture queue = open("a", BACKLOG)) {
             append(queue, 150);
+
             otherFiles = VOLUME;
-            CompletableFuture<Void> waiting = queue.appendAsync(QueueFixture.message(new byte[PICTURE]));
-            await().until(() -> queue.queue.snapshot().broken());
-            assertThat(queue.settledSnapshot().messages()).isEqualTo(150);
 
-            otherFiles = 0;
+            await().until(() -> queue.queue.snapshot().diskShare() < GUARANTEED + MEGABYTE / 2);
+            PartitionSnapshot left = queue.settledSnapshot();
+            assertThat(left.diskShare()).isGreaterThanOrEqualTo(GUARANTEED);
+            assertThat(queue.counters.drop(DropReason.OVERFLOW)).isEqualTo(150 - left.messages());
+        }
+    }
 
-            QueueFixture.await(waiting);
-            assertThat(queue.settledSnapshot().messages()).isEqualTo(151);
+    @Test
+    void aQueueThatIsSetAsideGivesWayBeforeALargerBacklog() {
+        try (QueueFixture backlog = open("a", BACKLOG);
+                QueueFixture setAside = open("b", WRITTEN.unbounded().growing(Growth.SET_ASIDE))) {
+            append(backlog, 100);
+            append(setAside, 60);
+
+            otherFiles = disk.usableBytes(directory) - VOLUME / 40;
+
+            await().until(() -> disk.usableBytes(directory) >= VOLUME / 20);
+            assertThat(setAside.counters.drop(DropReason.OVERFLOW)).isBetween(1L, 40L);
+            assertThat(backlog.counters.drop()).isZero();
         }
     }
 
@@ -231,13 +245,25 @@ class AutomaticLimitTest {
     }
 
     @Test
-    void deadLettersKeepTheirGuaranteedSize() {
+    void deadLettersKeepTheirSizeWhileNoBacklogNeedsTheRoom() {
         try (QueueFixture letters = open("dead", DEAD_LETTERS)) {
             append(letters, 100);
 
-            otherFiles = VOLUME * 3 / 4;
+            otherFiles = VOLUME * 2 / 3;
+            append(letters, 1);
 
-            await().until(() -> letters.queue.snapshot().liveBytes() <= GUARANTEED);
+            assertThat(letters.settledSnapshot().messages()).isBetween(99L, 101L);
+        }
+    }
+
+    @Test
+    void onAFullVolumeDeadLettersKeepTheirFloor() {
+        try (QueueFixture letters = open("dead", DEAD_LETTERS)) {
+            append(letters, 100);
+
+            otherFiles = VOLUME;
+
+            await().until(() -> letters.queue.snapshot().liveBytes() <= GUARANTEED + MEGABYTE / 2);
             assertThat(letters.settledSnapshot().liveBytes()).isGreaterThan(GUARANTEED - 2 * PICTURE);
         }
     }

@@ -1,0 +1,29 @@
+package dev.mqttdq.store.disk.log;
+
+import dev.mqttdq.file.Disk;
+import java.nio.file.Path;
+
+/**
+ * One measurement of a volume.
+ *
+ * @param totalBytes 0 if it is unknown
+ * @param reserveBytes see {@link Disk#reserveBytes}
+ */
+record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
+
+    static VolumeSpace of(Disk disk, Path directory) {
+        // The cap keeps sums from overflowing on a file system that reports no limit.
+        long free = Math.min(Long.MAX_VALUE / 4, disk.usableBytes(directory));
+        return new VolumeSpace(free, disk.totalBytes(directory), disk.reserveBytes(directory));
+    }
+
+    /** Negative if less than this fraction of the volume is free. */
+    long freeBytesAbove(int divisor) {
+        return freeBytes - totalBytes / divisor;
+    }
+
+    /** The same volume as a quota makes it appear. */
+    VolumeSpace exhausted() {
+        return new VolumeSpace(0, totalBytes, reserveBytes);
+    }
+}
