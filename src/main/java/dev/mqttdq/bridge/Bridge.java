@@ -165,6 +165,9 @@ final class Bridge implements RunningUnit {
                 counters.source());
         ingress = inbound.adapter();
         ingress.setCommitInterval(settings.queue().commitInterval());
+        if (ingress instanceof IngressAdapter broker) {
+            broker.setDeadline(settings.deadline());
+        }
         restore = ingress instanceof IngressAdapter broker
                 ? new RetainedRestore(
                         settings,
