@@ -8,6 +8,7 @@ import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.mqtt.LargePacketMemory;
+import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.ProbeDrops;
@@ -88,7 +89,11 @@ public final class Network implements AutoCloseable {
         // Separate from the loans of outgoing messages, so that a slow remote does not delay storing.
         LargePacketMemory largePackets = new LargePacketMemory(MemoryBudget.OF_PROCESS.bufferBytes());
         services = new BrokerConnection.Services(
-                platform, new TargetResolver(platform.blockingTasks(), tls), new ServerVersions(), largePackets);
+                platform,
+                new TargetResolver(platform.blockingTasks(), tls),
+                new ServerVersions(),
+                largePackets,
+                new LinkMeters());
     }
 
     TlsClients tls() {
@@ -98,6 +103,10 @@ public final class Network implements AutoCloseable {
     /** Call it before connecting. */
     public void storeVersionsIn(VersionStore store) {
         services.versions().storeIn(store);
+    }
+
+    public LinkMeters meters() {
+        return services.meters();
     }
 
     public Platform platform() {

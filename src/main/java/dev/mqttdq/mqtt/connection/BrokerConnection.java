@@ -9,6 +9,7 @@ import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.LargePacketMemory;
+import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.Platform;
 import dev.mqttdq.mqtt.PublishExchange;
@@ -54,7 +55,11 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
      * @param largePackets lends the memory for large incoming packets
      */
     public record Services(
-            Platform platform, TargetResolver resolver, ServerVersions versions, LargePacketMemory largePackets) {}
+            Platform platform,
+            TargetResolver resolver,
+            ServerVersions versions,
+            LargePacketMemory largePackets,
+            LinkMeters meters) {}
 
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
