@@ -11,6 +11,7 @@ const BRIDGE = {
     remote: ['Destination broker', 'The broker to which the messages are forwarded.'],
     remote_topic: ['Topic at the destination', '${topic} stands for the original topic, as in plant-7/${topic}. ${topic.3} is its third level, and ${topic.3..} the levels from there on.'],
     remote_qos: ['QoS at the destination', '${qos} keeps the original QoS. With 0, messages are not acknowledged and can be lost.'],
+    deadline: ['Deadline', 'For commands from a remote source, such as 30s: each arrives within this time of reaching that broker, or never. 0 forwards them however old they are.'],
     'queue.max_total_bytes': ['Disk limit per partition', 'Such as 1GB. Beyond this size, the oldest queued messages are dropped. auto uses up to three quarters of the volume.'],
   },
   groups: [

@@ -1,12 +1,10 @@
 package dev.mqttdq.batch;
 
-import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.UserProperty;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Measures how long a batch has waited at brokers, without comparing clocks. The batch has a Message Expiry Interval,
@@ -31,8 +29,8 @@ public final class BatchWait {
     private BatchWait() {}
 
     /** The properties of a batch that holds a message with an expiry. */
-    public static MessageProperties properties(@Nullable Profile profile) {
-        long seconds = (profile == Profile.AWS_IOT_CORE ? EXPIRY_AT_AWS : EXPIRY).toSeconds();
+    public static MessageProperties properties(boolean atAws) {
+        long seconds = (atAws ? EXPIRY_AT_AWS : EXPIRY).toSeconds();
         return MessageProperties.NONE
                 .withMessageExpiry(seconds)
                 .withUserProperties(List.of(new UserProperty(SENT_EXPIRY, Long.toString(seconds))));

@@ -99,6 +99,7 @@ class EffectiveConfigurationTest {
                 .containsExactlyElementsOf(keys(BridgeSettings.class).stream()
                         .filter(key -> !Set.of(
                                         "unbatch",
+                                        "deadline",
                                         "subscriber_wait_s",
                                         "topic_interval_by",
                                         "arrival_field",

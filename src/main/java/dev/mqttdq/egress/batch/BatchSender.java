@@ -195,7 +195,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private MessageProperties propertiesOf(BatchPacker.Packed batch) {
         boolean v5 =
                 settings.protoVer() == ProtocolVersion.V5 && limits.features().version() == ProtocolVersion.V5;
-        return v5 && batch.expires() ? BatchWait.properties(settings.remote().profile()) : MessageProperties.NONE;
+        boolean atAws = settings.remote().profile() == Profile.AWS_IOT_CORE;
+        return v5 && batch.expires() ? BatchWait.properties(atAws) : MessageProperties.NONE;
     }
 
     /** A resumed session would send the batch as it was packed, so the outage would not count as its wait. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.session;
 
+import dev.mqttdq.ingress.session.monitor.SourceDeadline;
 import dev.mqttdq.mqtt.MessageListener;
 import java.util.Optional;
 import java.util.function.Predicate;

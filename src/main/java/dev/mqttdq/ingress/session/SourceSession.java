@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.monitor.GrantChecks;
 import dev.mqttdq.ingress.session.monitor.ResumedBacklog;
+import dev.mqttdq.ingress.session.monitor.SourceDeadline;
 import dev.mqttdq.ingress.session.stored.Grants;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.BackOff;
@@ -181,8 +182,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = true;
         Duration limit = context.deadline().get();
         if (deadline == null && !limit.isZero()) {
-            deadline =
-                    new SourceDeadline(limit, subscription.source(), context.runtime(), intake, supervisor::progressed);
+            deadline = new SourceDeadline(
+                    limit, subscription.source(), context.runtime(), intake::oldestSinceNanos, supervisor::progressed);
             intake.stampWith(deadline);
         }
         backlog.disconnected(intake.arrivals());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +47,11 @@ class DeadlineRulesTest {
         assertThatThrownBy(() -> load(change))
                 .hasMessageContaining("bridges.c.deadline")
                 .hasMessageContaining(cause);
+    }
+
+    @Test
+    void theApiShowsTheDeadlineWithTheUnitThatItRequires() {
+        assertThat(EffectiveConfiguration.of(load("")).toString()).contains("deadline=30s");
     }
 
     @Test

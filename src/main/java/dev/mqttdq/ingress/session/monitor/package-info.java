@@ -1,4 +1,4 @@
-/** Detects and reports conditions at a source broker that lose messages. */
+/** Detects and reports conditions at a source broker that lose or age messages. */
 @NullMarked
 package dev.mqttdq.ingress.session.monitor;
 

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress.session;
+package dev.mqttdq.ingress.session.monitor;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.Moment;
@@ -10,6 +10,8 @@ import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +39,7 @@ public final class SourceDeadline {
     private final Duration interval;
     private final BrokerSettings source;
     private final ClientRuntime runtime;
-    private final Intake intake;
+    private final Supplier<Optional<Long>> oldestUnacknowledged;
     private final Runnable onProof;
 
     /** No message that is still to come reached the broker before this moment. Null while that is unknown. */
@@ -59,13 +61,21 @@ public final class SourceDeadline {
     /** The broker's in-flight window is at least this large. */
     private int minWindow;
 
-    /** @param onProof runs whenever a ping has shown that the session is up to date */
-    SourceDeadline(Duration deadline, BrokerSettings source, ClientRuntime runtime, Intake intake, Runnable onProof) {
+    /**
+     * @param oldestUnacknowledged the arrival time of that message on the current connection, in nanoseconds
+     * @param onProof runs whenever a ping has shown that the session is up to date
+     */
+    public SourceDeadline(
+            Duration deadline,
+            BrokerSettings source,
+            ClientRuntime runtime,
+            Supplier<Optional<Long>> oldestUnacknowledged,
+            Runnable onProof) {
         this.deadline = deadline;
         interval = deadline.dividedBy(PINGS_PER_DEADLINE);
         this.source = source;
         this.runtime = runtime;
-        this.intake = intake;
+        this.oldestUnacknowledged = oldestUnacknowledged;
         this.onProof = onProof;
     }
 
@@ -81,7 +91,7 @@ public final class SourceDeadline {
      * Whether the next CONNECT must discard the session, because its proof is older than half the deadline. A resumed
      * session needs the other half to catch up. Call it while disconnected.
      */
-    boolean needsCleanStart() {
+    public boolean needsCleanStart() {
         if (!isProvenWithin(deadline.dividedBy(2))) {
             // The decision must outlast a step back of the system clock, because the CONNECT may go unanswered.
             earliestArrival = null;
@@ -90,13 +100,13 @@ public final class SourceDeadline {
     }
 
     /** The broker has discarded the session, and the new one has no subscription yet. */
-    void startedClean() {
+    public void startedClean() {
         earliestArrival = runtime.now();
         earliestRedelivery = earliestArrival;
         hasRetainedCopies = false;
     }
 
-    void connected(SubscribingConnection next, boolean v5) {
+    public void connected(SubscribingConnection next, boolean v5) {
         if (!v5) {
             hasRetainedCopies = true;
         }
@@ -109,7 +119,7 @@ public final class SourceDeadline {
         runtime.loop().schedule(interval, () -> ping(next));
     }
 
-    void disconnected() {
+    public void disconnected() {
         connection = null;
     }
 
@@ -121,7 +131,8 @@ public final class SourceDeadline {
         long sentAtNanos = runtime.loop().nanoTime();
         pingSentAtNanos = sentAtNanos;
         // An unacknowledged message from before the last proof can fill a window below the assumed size.
-        boolean storageIsStuck = intake.oldestSinceNanos()
+        boolean storageIsStuck = oldestUnacknowledged
+                .get()
                 .filter(since -> since - lastProofNanos <= 0)
                 .isPresent();
         pinged.countInflight(inflight -> runtime.loop().execute(() -> {
@@ -155,8 +166,7 @@ public final class SourceDeadline {
     }
 
     /** Why the connection must be replaced; null if it may stay. Call it once a second. */
-    @Nullable
-    RemoteException check() {
+    public @Nullable RemoteException check() {
         if (connection == null) {
             return null;
         }

@@ -1,0 +1,179 @@
+package dev.mqttdq.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeStatus;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a bridge with {@code deadline = 30s} delivers and reports, at a round trip of 600 ms. */
+@Tag("slow")
+@Tag("ci")
+class DeadlineScenariosTest {
+
+    private static final Duration DEADLINE = Duration.ofSeconds(30);
+
+    @TempDir
+    private Path directory;
+
+    private DeadlineSite commands;
+    private ScriptedSite site;
+
+    private void create(Duration deadline, boolean v5) {
+        commands = new DeadlineSite(directory, deadline, v5, Duration.ofMillis(600));
+        site = commands.site;
+    }
+
+    private void start(boolean v5) {
+        create(DEADLINE, v5);
+        commands.startAndSubscribe();
+    }
+
+    @AfterEach
+    void noCommandWasLate() {
+        commands.close();
+        assertThat(commands.late).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, true, 4000", "30, false, 4000", "5, true, 1000", "5, false, 200", "30, true, 40"})
+    void aHealthyLinkDeliversEveryCommand(int seconds, boolean v5, int longestGapMillis) {
+        create(Duration.ofSeconds(seconds), v5);
+        commands.startAndSubscribe();
+        Random random = new Random(1);
+        List<Integer> sent = new ArrayList<>();
+
+        while (site.scheduler.nanoTime() < Duration.ofSeconds(90).toNanos()) {
+            sent.add(commands.publish(random.nextInt(3), false));
+            site.run(Duration.ofMillis(random.nextInt(longestGapMillis)));
+        }
+        site.run(DEADLINE);
+
+        assertThat(commands.delivered).containsAll(sent);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, REFUSING", "false, REFUSING", "true, SILENT"})
+    void aCommandThatIsSentDuringAShortCutArrives(boolean v5, Link.State cut) {
+        start(v5);
+        // The worst moment is just before the response to a ping.
+        site.run(Duration.ofMillis(9_900));
+
+        site.uplink.setState(cut);
+        site.run(Duration.ofSeconds(2));
+        int command = commands.publish();
+        site.run(Duration.ofSeconds(2));
+        site.uplink.setState(Link.State.UP);
+        site.run(DEADLINE);
+
+        assertThat(commands.delivered).containsExactly(command);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLongCutDiscardsTheSessionWithoutReportingALoss(boolean v5) {
+        start(v5);
+
+        site.uplink.setState(Link.State.REFUSING);
+        commands.publish();
+        site.run(DEADLINE);
+        site.uplink.setState(Link.State.UP);
+        site.run(DEADLINE);
+        int fresh = commands.publish();
+        site.run(Duration.ofSeconds(1));
+
+        assertThat(commands.delivered).containsExactly(fresh);
+        assertThat(commands.bridge().status()).isEqualTo(BridgeStatus.OK);
+        assertThat(commands.bridge().toString()).contains("session_discarded").doesNotContain("session_lost");
+    }
+
+    @Test
+    void aLateCommandBecomesADeadLetterAndTheStatusStaysOk() {
+        start(true);
+
+        site.loopback.setState(Link.State.REFUSING);
+        int command = commands.publish();
+        site.run(DEADLINE);
+        site.loopback.setState(Link.State.UP);
+        site.run(DEADLINE);
+
+        assertThat(site.deadLetters("commands")).containsExactly(Integer.toString(command));
+        assertThat(commands.bridge().counts().dropByReason()).containsEntry("late", 1L);
+        assertThat(commands.bridge().status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyANewRetainedCommandIsForwarded(boolean v5) {
+        create(DEADLINE, v5);
+        commands.publish(1, true);
+        commands.startAndSubscribe();
+
+        int fresh = commands.publish(1, true);
+        site.run(Duration.ofSeconds(2));
+
+        assertThat(commands.delivered).containsExactly(fresh);
+        assertThat(site.deadLetters("commands")).isEmpty();
+    }
+
+    @Test
+    void theTimeBehindTheBrokersWindowCounts() {
+        start(true);
+        site.cloud.maxInflight = 10;
+        site.uplink.cut();
+        site.run(Duration.ofSeconds(8));
+
+        // Their transfer would take a minute.
+        for (int i = 0; i < 1_000; i++) {
+            commands.publish();
+        }
+        site.run();
+
+        assertThat(commands.delivered).hasSizeBetween(300, 500);
+    }
+
+    @Test
+    void aFullDiskHidesNoTimeBehindAWindowOfOne() {
+        create(DEADLINE, true);
+        site.cloud.maxInflight = 1;
+        commands.startAndSubscribe();
+
+        site.disk.setExhausted(true);
+        commands.publish();
+        commands.publish();
+        site.run(Duration.ofMinutes(1));
+        site.disk.setExhausted(false);
+        site.run();
+        int fresh = commands.publish();
+        site.run(Duration.ofSeconds(1));
+
+        assertThat(commands.delivered).containsExactly(fresh);
+    }
+
+    @Test
+    void aRedeliveredCommandKeepsItsAge() {
+        start(true);
+        site.run(Duration.ofMillis(5_700));
+
+        // The command waits in the network for the second ping. The bridge's acknowledgement is then lost.
+        site.uplink.stall(Duration.ofMillis(4_500));
+        int command = commands.publish();
+        site.hangStorage(Duration.ofSeconds(7));
+        site.run(Duration.ofSeconds(6));
+        site.uplink.cut();
+        site.run(DEADLINE);
+
+        assertThat(site.local.values("commands/#"))
+                .containsExactly(Integer.toString(command), Integer.toString(command));
+    }
+}
