@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,9 @@ final class ConnectionConverter {
 
     /** Whether an incoming rule matches outgoing messages, which only a tag at the remote can tell from others. */
     private final boolean remoteEchoes;
+
+    /** Whether an echo from the remote could go on to another remote, and return from there without end. */
+    private boolean inHub;
 
     private final Set<String> used = new HashSet<>(Set.of("topic", "local_username", "local_password"));
 
@@ -82,6 +86,22 @@ final class ConnectionConverter {
 
     private boolean anyPair(BiPredicate<TopicRule, TopicRule> relation) {
         return rules.stream().anyMatch(one -> rules.stream().anyMatch(other -> relation.test(one, other)));
+    }
+
+    /** Finds out whether this connection relays messages to and from others whose remotes echo them too. */
+    void compareWith(List<ConnectionConverter> all) {
+        List<ConnectionConverter> echoing = all.stream()
+                .filter(other -> other != this && other.remoteEchoes)
+                .toList();
+        inHub = remoteEchoes
+                && echoing.stream().anyMatch(this::relaysTo)
+                && echoing.stream().anyMatch(other -> other.relaysTo(this));
+    }
+
+    private boolean relaysTo(ConnectionConverter other) {
+        return rules.stream()
+                .filter(rule -> !rule.outgoing())
+                .anyMatch(incoming -> other.rules.stream().anyMatch(incoming::feeds));
     }
 
     /**
@@ -173,7 +193,11 @@ final class ConnectionConverter {
         if (!anyPair(TopicRule::feeds)) {
             return;
         }
-        remote.put("require_site_tags", false);
+        if (inHub) {
+            remote.put("proto_ver", "v5");
+        } else {
+            remote.put("require_site_tags", false);
+        }
         if (bidirectional) {
             remote.comment("""
                     WARNING: some topics are bridged in both directions. Remove this connection from mosquitto and restart it
@@ -185,7 +209,11 @@ final class ConnectionConverter {
                     BEFORE you start mqtt-dq, or each will send the other's messages back. The site setting stops echoes, and
                     needs MQTT 5 on the local broker. See docs/migration/from-mosquitto.md#switch-over""");
         }
-        if (remoteEchoes) {
+        if (inHub) {
+            remote.comment("""
+                    WARNING: this remote needs MQTT 5, because its topics are relayed to another remote and back. With an
+                    older version, each would return the other's messages without end.""");
+        } else if (remoteEchoes) {
             remote.comment("""
                     WARNING: a remote without MQTT 5 returns the outgoing messages that match an incoming topic, and hides the
                     retain flag of live messages. See docs/migration/from-mosquitto.md#echoes""");
@@ -250,7 +278,7 @@ final class ConnectionConverter {
         if ((id.isEmpty() && !avoidsEchoes)
                 || incomingBridgesOverlap()
                 || namedVersion().equals(Optional.of("v3"))
-                || use("address").orElseThrow().words().size() > 1) {
+                || addresses(use("address").orElseThrow()).size() > 1) {
             return false;
         }
         used.add("remote_clientid");
@@ -275,8 +303,7 @@ final class ConnectionConverter {
     private void convertAddress() {
         Directive directive =
                 use("address").orElseThrow(() -> connection.header().invalid("missing address"));
-        List<String> addresses =
-                directive.words().stream().map(ConnectionConverter::server).toList();
+        List<String> addresses = addresses(directive);
         remote.put("server", addresses.get(0));
         if (addresses.size() > 1 && (rules.isEmpty() || rules.stream().anyMatch(TopicRule::outgoing))) {
             remote.put("fallback_servers", addresses.subList(1, addresses.size()));
@@ -298,6 +325,19 @@ final class ConnectionConverter {
         }
     }
 
+    /** No host name has a comma, so one can only be a separator. */
+    private static List<String> addresses(Directive address) {
+        List<String> servers = address.words().stream()
+                .flatMap(word -> Stream.of(word.split(",")))
+                .filter(word -> !word.isEmpty())
+                .map(ConnectionConverter::server)
+                .toList();
+        if (servers.isEmpty()) {
+            throw address.invalid("missing value");
+        }
+        return servers;
+    }
+
     /** As in mosquitto, the port follows the last colon, and defaults to 1883 even with TLS. */
     private static String server(String address) {
         int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
@@ -317,7 +357,7 @@ final class ConnectionConverter {
             boolean looksSecure = connection.last("remote_password").isPresent()
                     || connection
                             .last("address")
-                            .filter(option -> option.words().get(0).matches(".*:(8883|443)"))
+                            .filter(option -> addresses(option).get(0).matches(".*:(8883|443)"))
                             .isPresent();
             if (looksSecure) {
                 remote.put("ssl.enable", false);

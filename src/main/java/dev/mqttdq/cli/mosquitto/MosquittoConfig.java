@@ -27,6 +27,8 @@ final class MosquittoConfig {
             "remote_username",
             "password",
             "remote_password");
+    private static final Pattern SPECIAL_SPACE = Pattern.compile("[\\p{Zs}\\p{Cf}]");
+
     private static final Pattern BRIDGE_OPTION = Pattern.compile(
             "(bridge_|local_|remote_|notification).*|address|topic|cleansession|idle_timeout|keepalive_interval|restart_timeout|round_robin|start_type|threshold|try_private");
 
@@ -95,14 +97,21 @@ final class MosquittoConfig {
         }
         for (int index = 0; index < lines.size(); index++) {
             String[] parts = lines.get(index).strip().split("\\s+", 2);
-            if (!parts[0].isEmpty() && !parts[0].startsWith("#")) {
-                add(
-                        file,
-                        new Directive(
-                                file.getFileName() + ":" + (index + 1),
-                                ALIASES.getOrDefault(parts[0], parts[0]),
-                                parts.length < 2 ? "" : parts[1]));
+            String visible = SPECIAL_SPACE.matcher(parts[0]).replaceAll("");
+            if (visible.startsWith("#") || (visible.isEmpty() && (parts.length < 2 || parts[1].startsWith("#")))) {
+                continue;
             }
+            String location = file.getFileName() + ":" + (index + 1);
+            if (!visible.equals(parts[0])) {
+                // The line is not quoted, because its first word may run on into a password.
+                throw new IllegalArgumentException(location
+                        + ": has a no-break or zero-width space, which mosquitto does not accept either; retype the line"
+                        + " if it was copied from a web page");
+            }
+            add(
+                    file,
+                    new Directive(
+                            location, ALIASES.getOrDefault(parts[0], parts[0]), parts.length < 2 ? "" : parts[1]));
         }
     }
 

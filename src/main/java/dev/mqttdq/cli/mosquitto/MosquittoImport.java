@@ -48,14 +48,18 @@ public final class MosquittoImport {
         }
         List<HoconSection> sections = new ArrayList<>(List.of(local(config)));
         Set<String> names = new HashSet<>(Set.of("local"));
-        Optional<HoconSection> notify = Optional.empty();
+        List<ConnectionConverter> converters = new ArrayList<>();
         for (Section connection : config.connections()) {
             String base = String.join("-", connection.header().words()).replaceAll("[^A-Za-z0-9_-]|^$", "-");
             String name = base;
             for (int number = 2; !names.add(name); number++) {
                 name = base + "-" + number;
             }
-            ConnectionConverter converter = new ConnectionConverter(connection, config.global(), name);
+            converters.add(new ConnectionConverter(connection, config.global(), name));
+        }
+        Optional<HoconSection> notify = Optional.empty();
+        for (ConnectionConverter converter : converters) {
+            converter.compareWith(converters);
             notify = notify.or(converter::convertNotifications);
             sections.addAll(converter.convert());
         }

@@ -4,6 +4,7 @@ import dev.mqttdq.config.value.SitePlaceholders;
 import dev.mqttdq.config.value.VariableReference;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -17,6 +18,10 @@ final class SurprisingLines {
             "(remote|local)_(username|password|clientid)|bridge_(cafile|capath|certfile|keyfile|alpn)";
 
     private static final String NUMBER = "keepalive_interval|bridge_(receive_maximum|session_expiry_interval)";
+
+    /** Typographic quotes, dashes and dots, special spaces, and HTML entities. */
+    private static final Pattern OF_WEB_PAGE = Pattern.compile(
+            "[\\u2010-\\u2015\\u2018-\\u201f\\u2026\\u2033\\u2212\\p{Cf}[\\p{Zs}&&[^ ]]]|&(amp|quot|lt|gt|nbsp|#\\d+|#x\\p{XDigit}+);");
 
     private record Rule(String keys, Predicate<Directive> applies, String warning) {}
 
@@ -37,6 +42,14 @@ final class SurprisingLines {
                     "topic|address",
                     line -> line.value().matches("(?s).*[^\\s]\\t+[^\\s#].*"),
                     "the tab was read as a space, but mosquitto reads it as part of the word"),
+            new Rule(
+                    "address",
+                    line -> line.words().stream().anyMatch(word -> word.matches(".*,.+")),
+                    "the comma was read as a separator, but mosquitto needs a space"),
+            new Rule(
+                    ".*",
+                    line -> OF_WEB_PAGE.matcher(line.value()).find(),
+                    "has a typographic quote or dash, a special space or an HTML entity, which mosquitto and the import read literally; retype the line if it was copied from a web page"),
             new Rule(
                     NUMBER,
                     line -> line.value().matches("(?s)\\d++[^\\s].*"),

@@ -46,6 +46,51 @@ class MosquittoImportTest {
         return loaded;
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", "bridge_protocol_version mqttv50;", "bridge_protocol_version mqttv311;try_private false;"})
+    void aHubRequiresTheTagsThatEndItsLoop(String options) throws IOException {
+        String both = options + "topic # both 1;";
+
+        Configuration hub = load("connection a;address a.example;" + both + "connection b;address b.example;" + both);
+
+        assertThat(hub.bridges().values())
+                .hasSize(4)
+                .allMatch(bridge -> bridge.needsSiteTagAt(bridge.source()) && bridge.needsSiteTagAt(bridge.remote()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a:1884, b:1885", "a:1884,b:1885", "a:1884 , b:1885,"})
+    void commasSeparateAddresses(String addresses) throws IOException {
+        assertThat(load("connection hq;address " + addresses + ";topic house/# out 1")
+                        .remotes()
+                        .get("hq")
+                        .servers())
+                .hasToString("[a:1884, b:1885]");
+    }
+
+    @Test
+    void aLevelThatIsNamedStarIsBridged() throws IOException {
+        assertThat(load(BRIDGE + "topic rooms/*/+/set in 1")
+                        .bridges()
+                        .get("hq-in")
+                        .filterTopic()
+                        .matches("rooms/*/a/set"))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topic # out 1 “” site/", "remote_username site–7", "remote_password a\u200bb"})
+    void aCharacterFromAWebPageGetsARemark(String line) throws IOException {
+        assertThat(convert(BRIDGE + "topic a out;" + line)).contains("m.conf:4", "web page");
+    }
+
+    @Test
+    void aNoBreakSpaceAfterAnOptionIsNamed() {
+        assertThatThrownBy(() -> convert(BRIDGE + "topic\u00a0house/# out 1"))
+                .hasMessageContaining("m.conf:3: has a no-break");
+    }
+
     @Test
     void noCombinationOfOptionsGivesAnIneffectiveSetting() throws IOException {
         List<String> options = List.of(
