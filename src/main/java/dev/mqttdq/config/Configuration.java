@@ -15,6 +15,7 @@ import dev.mqttdq.config.value.Records;
 import dev.mqttdq.config.value.SitePlaceholders;
 import jakarta.validation.constraints.Pattern;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -97,6 +98,24 @@ public record Configuration(
      */
     public String shown(String key, String value) {
         return variables.getOrDefault(key, value);
+    }
+
+    /**
+     * The addresses that came from variables, for the log. A variable that another kind of setting uses too is left
+     * out, because it may hold a secret.
+     */
+    public List<String> resolvedServers() {
+        List<String> lines = new ArrayList<>();
+        for (BrokerSettings broker : brokers()) {
+            String reference = broker.broker().variable();
+            boolean mayBeSecret = variables.entrySet().stream()
+                    .anyMatch(use ->
+                            use.getValue().equals(reference) && !use.getKey().endsWith(".server"));
+            if (reference != null && broker.address() != null && !mayBeSecret) {
+                lines.add(broker.key() + ".server: " + reference + " is " + broker.server());
+            }
+        }
+        return lines;
     }
 
     /** The local broker and all remotes. */

@@ -133,12 +133,20 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
 
     void start() {
         enter(ConnectorState.CONNECTING);
-        settings.remote().unresolvedVariable().ifPresentOrElse(this::reportUnsetVariable, supervisor::start);
+        Optional<String> server = settings.remote().unresolvedVariable();
+        Optional<String> exclusion = settings.unsetExclusion();
+        if (server.isPresent()) {
+            reportUnsetVariable(server.get(), "there is no server to connect to");
+        } else if (exclusion.isPresent()) {
+            reportUnsetVariable(exclusion.get(), "exclude_topic is unknown and nothing is sent");
+        } else {
+            supervisor.start();
+        }
         tick();
     }
 
-    private void reportUnsetVariable(String variable) {
-        String problem = "environment variable " + variable + " is not set, so there is no server to connect to";
+    private void reportUnsetVariable(String variable, String effect) {
+        String problem = "environment variable " + variable + " is not set, so " + effect;
         health.cannotConnect(problem);
         if (index == 0) {
             log.error("{}: {}; messages are kept on disk", settings.name(), problem);

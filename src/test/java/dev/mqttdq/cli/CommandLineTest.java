@@ -335,7 +335,7 @@ class CommandLineTest {
 
     @Test
     void anUnsetVariableIsAWarning() throws Exception {
-        String file = file("remotes.a { server = h, username = u, password = \"${EMQXDQ_ABSENT}\" }");
+        String file = file("remotes.a { server = \"mqtts://h\", username = u, password = \"${EMQXDQ_ABSENT}\" }");
 
         assertThat(run("check", file)).isEqualTo(ExitCode.OK);
         assertThat(text(err)).startsWith("warning: remotes.a.password").doesNotContain("error");

@@ -40,9 +40,11 @@ class MistakesTest {
             bridges.b.exclude_topic = "home/+/camera, home/+/location"    | write a list with commas
             bridges.b.exclude_topic = "home/+/camera home/+/location"     | write a list with commas
             bridges.b.exclude_topic = ["home/camera" "other/location"]    | put a comma between them
-            bridges.b.filter_topic = "home/>"                             | must not have a level '*' or '>'
+            bridges.b.exclude_topic = "home/>"                            | must not have a '*' or '>'
+            bridges.b.exclude_topic = "$state"                            | excludes nothing
+            bridges.b { filter_topic = "#", exclude_topic = "camera, door" } | write a list with commas
+            bridges.b { filter_topic = "#", exclude_topic = "!camera/#" } | must not start with '!'
             bridges.b.filter_topic = ["home/#", "!home/camera"]           | list such topics in exclude_topic
-            queues.declare.q.topic_filter = "a/*"                         | q.topic_filter: must not have a level '*'
             listener.rules = [{ allow = true, topics = ["$queue/#"] }, { allow = false, topics = ["$queue/hr"] }] | rules[1]: has no effect, because listener.rules[0] matches first; put it before
             remotes.r { ssl.enable = true, password = Kq7//tulip4\\n}     | password on line 3: is cut off by '//'
             remotes.r { ssl.enable = true, password = Kq7#tulip4\\n}      | quote the value
@@ -77,6 +79,40 @@ class MistakesTest {
                         .load(EffectiveConfiguration.of(configuration))
                         .bridges())
                 .containsOnlyKeys("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            bridges.b.filter_topic = "rooms/*/+/set"                                      | matches only itself
+            bridges.b.filter_topic = "home/>"                                             | matches only itself
+            queues.declare.q.topic_filter = "a/*"                                         | matches only itself
+            bridges.b.filter_topic = "!a1b2c3/#"                                          | starts with '!'
+            bridges.b.exclude_topic = "home/Bedroom, presence/#"                          | has a comma
+            bridges.b { filter_topic = ["#", "home/Bed, left/#"], exclude_topic = "home/Bed, left/#" } | has a comma
+            bridges.b { filter_topic = ["home/#", "home/*/#"], exclude_topic = "home/*/key" }          | matches only itself
+            bridges { b.exclude_topic = "cam/#", c { remote = r, filter_topic = "cam/+" } }            | has no effect for cam/#
+            """)
+    void whatIsOnlySuspectGetsAWarning(String setting, String warning) {
+        assertThat(ConfigurationSources.hocon(FILE + setting).load().notices())
+                .extracting(Notice::text)
+                .anyMatch(text -> text.contains(warning));
+    }
+
+    @Test
+    void aNeedlessExclusionOfBrokerTopicsIsValid() {
+        String setting = "bridges.b { filter_topic = \"#\", exclude_topic = [\"$SYS/#\", \"homeassistant/#\"] }";
+
+        assertThat(ConfigurationSources.hocon(FILE + setting).load().notices()).isEmpty();
+    }
+
+    @Test
+    void aPasswordNeedsADecisionOnTlsWhetherItsVariableIsSetOrNot() {
+        ConfigurationSources sources =
+                ConfigurationSources.hocon(FILE + "remotes.r { username = u, password = \"${EMQXDQ_PASSWORD}\" }");
+
+        assertThat(sources.problems())
+                .isNotEmpty()
+                .isEqualTo(sources.variable("EMQXDQ_PASSWORD", "p").problems());
     }
 
     @Test

@@ -51,6 +51,27 @@ class VariablesTest {
     }
 
     @Test
+    void aServerCanBeAUrlThatOnlyTheLogNames() {
+        ConfigurationSources sources =
+                ConfigurationSources.hocon("remotes.hq { server = \"${EMQXDQ_HQ}\", username = u, password = p }");
+        assertThat(sources.problems()).isEmpty();
+
+        Configuration loaded =
+                sources.variable("EMQXDQ_HQ", "wss://hq.example/ws").load();
+
+        assertThat(loaded.remotes().get("hq").ssl().enable()).isTrue();
+        assertThat(loaded.remotes().get("hq").access().isWebSocket()).isTrue();
+        assertThat(loaded.resolvedServers()).containsExactly("remotes.hq.server: ${EMQXDQ_HQ} is hq.example:443");
+        assertThat(EffectiveConfiguration.of(loaded).toString()).doesNotContain("hq.example");
+        assertThat(sources.loader()
+                        .load(EffectiveConfiguration.of(loaded))
+                        .remotes()
+                        .get("hq")
+                        .server())
+                .isEqualTo("hq.example:443");
+    }
+
+    @Test
     void anUnsetVariableIsAnErrorNoticeButDoesNotRejectTheConfiguration() {
         Configuration loaded = ConfigurationSources.valid(
                         "remote_topic = \"${EMQXDQ_TEMPLATE}\"",
@@ -133,6 +154,7 @@ class VariablesTest {
                 .doesNotContain("hunter2");
         assertThat(EffectiveConfiguration.broker(configuration, bridge.remote()).toString())
                 .doesNotContain("hunter2");
+        assertThat(configuration.resolvedServers()).isEmpty();
         assertThat(Route.of(configuration, "a/b", "local").toString()).doesNotContain("hunter2");
         assertThat(String.valueOf(bridge.remote().address())).isEqualTo("${EMQXDQ_OTHER}");
     }

@@ -8,7 +8,11 @@ import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Finds valid topic filters that match other topics than their author meant. */
 public final class FilterMistakes {
@@ -17,29 +21,27 @@ public final class FilterMistakes {
 
     private static final Pattern EDGE_SPACE = Pattern.compile("^\\h|\\h\\z");
     private static final Pattern COMMA_BETWEEN_TOPICS = Pattern.compile("/[^/,]*+,\\p{L}[^/,]*+/");
-    private static final Pattern FOREIGN_WILDCARD = Pattern.compile("(?<![^/])(\\*\\*?|>)(?![^/])");
+    private static final Pattern FOREIGN_WILDCARD = Pattern.compile("\\*|(?<![^/])>(?![^/])");
+    private static final Pattern SEPARATOR = Pattern.compile("[\\s,;|]");
+
+    /** A broker's own topics. A single level, such as Homie's {@code $state}, is rather the end of a longer topic. */
+    private static final Pattern RESERVED = Pattern.compile("\\$\\w+/");
 
     /** The first level comes again behind a separator. */
     private static final Pattern REPEATED_ROOT = Pattern.compile("^([^/]++/).*?[\\s,;|]\\1");
 
     private static final String WILDCARDS = "; use + for one level, or # for all remaining levels";
+    private static final String IF_LITERAL = ". If the level has exactly this name, add the topic to filter_topic too";
 
     private FilterMistakes() {}
 
     static void check(String key, List<TopicFilter> filters, ValidationReport findings) {
         List<String> values = filters.stream().map(TopicFilter::value).toList();
         boolean isOfQueue = key.endsWith("topic_filter");
-        if (values.stream().anyMatch(FOREIGN_WILDCARD.asPredicate())) {
-            findings.mistake(key, "must not have a level '*' or '>', which is not an MQTT wildcard" + WILDCARDS);
-        } else if (values.stream().anyMatch(filter -> filter.contains("*")) && !findings.warnsOf(key)) {
-            findings.warn(key + " has a '*', which is not an MQTT wildcard" + WILDCARDS);
+        if (values.stream().anyMatch(FilterMistakes::hasForeignWildcard) && !findings.warnsOf(key)) {
+            findings.warn(key + " has a '*' or '>', which is not an MQTT wildcard and matches only itself" + WILDCARDS);
         }
-        if (values.stream().anyMatch(filter -> filter.startsWith("!"))) {
-            String remedy =
-                    isOfQueue ? "a queue has no exclusions" : "list such topics in exclude_topic, without the '!'";
-            findings.mistake(
-                    key, "must not start with '!', which is part of the topic and excludes nothing; " + remedy);
-        }
+        checkNegations(key, values, isOfQueue, findings);
         if (values.stream().anyMatch(FilterMistakes::isCommaList) && !findings.concern(key)) {
             String remedy = isOfQueue ? "a queue has one filter" : "write a list, such as [\"a/1\", \"a/2\"]";
             findings.warn(key + " has a comma, which is part of the topic and does not separate filters; " + remedy);
@@ -54,29 +56,38 @@ public final class FilterMistakes {
         }
     }
 
+    /** Beside a filter that matches the rest, a leading {@code !} is meant as an exclusion, which fails. */
+    private static void checkNegations(String key, List<String> values, boolean isOfQueue, ValidationReport findings) {
+        String remedy = isOfQueue ? "a queue has no exclusions" : "list such topics in exclude_topic, without the '!'";
+        String effect = "'!', which is part of the topic and excludes nothing; " + remedy;
+        List<String> negated = values.stream()
+                .filter(filter -> filter.startsWith("!"))
+                .map(filter -> filter.substring(1))
+                .toList();
+        List<String> others =
+                values.stream().filter(filter -> !filter.startsWith("!")).toList();
+        if (negated.stream().anyMatch(filter -> overlapsAny(filter, others))) {
+            findings.mistake(key, "must not start with " + effect);
+        } else if (!negated.isEmpty() && !findings.concern(key)) {
+            findings.warn(key + " starts with " + effect);
+        }
+    }
+
     /** An exclusion that misses its topics sends them out, so a doubt that is a warning elsewhere is refused here. */
-    static void checkExclusions(Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
+    public static void checkExclusions(Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
         String path = "bridges." + bridge.name();
         String key = path + ".exclude_topic";
-        List<String> values =
-                bridge.excluded().all().stream().map(TopicFilter::value).toList();
-        if (values.isEmpty() || findings.concern(key) || hasUnsetExclusion(bridge)) {
+        if (bridge.excluded().all().isEmpty()
+                || findings.concern(key)
+                || bridge.unsetExclusion().isPresent()) {
             return;
         }
-        if (values.stream().anyMatch(filter -> filter.contains("${"))) {
-            findings.mistake(
-                    key,
-                    "excludes nothing, because it has a placeholder that is not replaced; write the level itself, or + for any one level");
-        } else if (values.stream()
-                .anyMatch(filter ->
-                        isCommaList(filter) || REPEATED_ROOT.matcher(filter).find())) {
-            findings.mistake(
-                    key,
-                    "must not hold several filters in one text; write a list with commas, such as [\"a/1\", \"a/2\"]");
-        } else if (values.stream()
-                .anyMatch(filter -> filter.contains("*")
-                        && !FOREIGN_WILDCARD.matcher(filter).find())) {
-            findings.mistake(key, "must not have a '*', which is not an MQTT wildcard" + WILDCARDS);
+        List<String> received = received(bridge);
+        for (TopicFilter excluded : bridge.excluded().all()) {
+            String misreading = misreading(excluded.value(), received);
+            if (misreading != null && !findings.concern(key)) {
+                findings.mistake(key, misreading);
+            }
         }
         check(key, bridge.excluded().all(), findings);
         if (!findings.concern(key) && !findings.concern(path + ".filter_topic")) {
@@ -84,13 +95,68 @@ public final class FilterMistakes {
         }
     }
 
-    private static void compareWithFilters(
-            Configuration configuration, BridgeSettings bridge, String path, ValidationReport findings) {
-        // An unpacked message has more levels than its batch.
-        List<String> received = bridge.filterTopic().all().stream()
+    /** How an exclusion misses the topics that it seems to name; null if it does not. */
+    private static @Nullable String misreading(String excluded, List<String> received) {
+        if (excluded.contains("${")) {
+            return "excludes nothing, because it has a placeholder that is not replaced; write the level itself, or + for any one level";
+        }
+        // A level that a filter has too is evidently a name.
+        Set<String> names = received.stream()
+                .flatMap(filter -> Stream.of(filter.split("/", -1)))
+                .collect(Collectors.toSet());
+        List<String> unproven = Stream.of(excluded.split("/", -1))
+                .filter(level -> !names.contains(level))
+                .toList();
+        if (unproven.stream().anyMatch(SEPARATOR.asPredicate()) && holdsSeveral(excluded, received)) {
+            return "must not hold several filters in one text; write a list with commas, such as [\"a/1\", \"a/2\"]"
+                    + IF_LITERAL;
+        }
+        if (unproven.stream().anyMatch(FilterMistakes::hasForeignWildcard)) {
+            return "must not have a '*' or '>', which is not an MQTT wildcard" + WILDCARDS + IF_LITERAL;
+        }
+        if (excluded.startsWith("!") && !unproven.isEmpty() && overlapsAny(excluded.substring(1), received)) {
+            return "must not start with '!', which is part of the topic; remove it" + IF_LITERAL;
+        }
+        return null;
+    }
+
+    /** A name can have a comma too. In a list, the text after it is itself a topic that the bridge receives. */
+    private static boolean holdsSeveral(String excluded, List<String> received) {
+        if (REPEATED_ROOT.matcher(excluded).find()) {
+            return true;
+        }
+        return isCommaList(excluded)
+                && Stream.of(excluded.split(",", -1)).skip(1).anyMatch(rest -> overlapsAny(rest.strip(), received));
+    }
+
+    private static boolean overlapsAny(String filter, List<String> others) {
+        return others.stream().map(FilterLevels::new).anyMatch(new FilterLevels(filter)::overlaps);
+    }
+
+    private static boolean hasForeignWildcard(String filter) {
+        return FOREIGN_WILDCARD.matcher(filter).find();
+    }
+
+    /** The filters for the topics that a bridge stores. An unpacked message has more levels than its batch. */
+    private static List<String> received(BridgeSettings bridge) {
+        return bridge.filterTopic().all().stream()
                 .map(filter -> filter.delivered().value())
                 .map(filter -> bridge.unbatch() && !filter.endsWith("#") ? filter + "/#" : filter)
                 .toList();
+    }
+
+    /** Whether another bridge selects these topics by their first level, so that they are written in full. */
+    private static boolean isOfAnotherBridge(Configuration configuration, String excluded) {
+        List<String> named = configuration.bridges().values().stream()
+                .flatMap(other -> received(other).stream())
+                .filter(filter -> !filter.startsWith("#") && !filter.startsWith("+"))
+                .toList();
+        return !excluded.startsWith("+") && overlapsAny(excluded, named);
+    }
+
+    private static void compareWithFilters(
+            Configuration configuration, BridgeSettings bridge, String path, ValidationReport findings) {
+        List<String> received = received(bridge);
         if (received.stream().anyMatch(FilterMistakes::isUnsetVariable)) {
             return;
         }
@@ -100,7 +166,14 @@ public final class FilterMistakes {
         for (TopicFilter excluded : bridge.excluded().all()) {
             FilterLevels levels = new FilterLevels(excluded.value());
             String shown = Printable.of(configuration.shown(key, excluded.value()));
-            if (forwarded.stream().noneMatch(levels::overlaps)) {
+            boolean isNeedless = forwarded.stream().noneMatch(levels::overlaps);
+            if (isNeedless && RESERVED.matcher(excluded.value()).lookingAt()) {
+                // No wildcard matches these topics, which many a careful author does not rely on.
+                continue;
+            }
+            if (isNeedless && isOfAnotherBridge(configuration, excluded.value())) {
+                findings.warn(key + " has no effect for " + shown + ", which no topic of filter_topic matches");
+            } else if (isNeedless) {
                 String first = configuration.shown(path + ".filter_topic", received.get(0));
                 String example = "";
                 if (first.endsWith("/#") && !shown.startsWith("/")) {
@@ -109,7 +182,7 @@ public final class FilterMistakes {
                 findings.mistake(
                         key,
                         "excludes nothing, because no topic of filter_topic matches " + shown
-                                + "; write the whole topic at the source" + example);
+                                + "; write the whole topic at the source" + example + ", or remove it");
             } else if (forwarded.stream().anyMatch(levels::covers)) {
                 findings.warn(path + ".filter_topic has a filter without effect, because exclude_topic " + shown
                         + " covers all of it");
@@ -132,14 +205,10 @@ public final class FilterMistakes {
     /** For the service only: a command often runs without the service's variables. */
     public static void refuseUnsetExclusions(Configuration configuration, ValidationReport findings) {
         configuration.bridges().values().stream()
-                .filter(FilterMistakes::hasUnsetExclusion)
+                .filter(bridge -> bridge.unsetExclusion().isPresent())
                 .forEach(bridge -> findings.mistake(
                         "bridges." + bridge.name() + ".exclude_topic",
                         "excludes nothing, because its environment variable is not set"));
-    }
-
-    private static boolean hasUnsetExclusion(BridgeSettings bridge) {
-        return bridge.excluded().all().stream().map(TopicFilter::value).anyMatch(FilterMistakes::isUnsetVariable);
     }
 
     private static boolean isUnsetVariable(String value) {

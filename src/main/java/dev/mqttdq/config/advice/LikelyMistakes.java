@@ -71,10 +71,14 @@ public final class LikelyMistakes {
         } else if (!broker.isLocal() && broker.sendsPasswordOverNetwork()) {
             sign = "a password";
         }
-        if (sign != null) {
-            findings.mistake(
-                    key,
-                    "is required with " + sign + ". Write true to use TLS, or false to send everything in plain text");
+        if (sign == null) {
+            return;
+        }
+        String remedy = ". Write true to use TLS, or false to send everything in plain text";
+        if (broker.unresolvedVariable().isPresent()) {
+            findings.warn(key + " is required with " + sign + ", unless the variable for server holds a URL" + remedy);
+        } else {
+            findings.mistake(key, "is required with " + sign + remedy);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +32,12 @@ public final class BrokerReferences {
     }
 
     /** Replaces a broker's URL with the settings that it stands for. The top level holds the local broker. */
-    void expandUrl(Map<String, Object> written, String path) {
-        Spellings.expandUrl(written, path.isEmpty() ? "local." : "", path, findings);
+    void expandUrl(Map<String, Object> written, String path, Function<String, @Nullable String> environment) {
+        Spellings.expandUrl(written, path.isEmpty() ? "local." : "", path, environment, findings);
+    }
+
+    boolean isServer(String key) {
+        return key.matches("(local|remotes\\.[^.]+)\\.server");
     }
 
     /**

@@ -112,7 +112,7 @@ public final class SettingsReader {
      */
     public <R> R read(Settings<R> settings, Map<String, Object> written, String path, Map<String, ?> given) {
         Map<String, Object> tree = new HashMap<>(written);
-        brokers.expandUrl(tree, path);
+        brokers.expandUrl(tree, path, environment);
         defaults.lookAhead(tree);
         Map<String, Object> values = new HashMap<>(given);
         String name = String.valueOf(given.get("name"));
@@ -262,6 +262,9 @@ public final class SettingsReader {
         if (value == null) {
             findings.note(Level.ERROR, key + " names the environment variable " + name.get() + ", which is not set");
         }
-        return value == null ? text : value;
+        if (value == null) {
+            return text;
+        }
+        return brokers.isServer(key) ? Spellings.addressOf(value) : value;
     }
 }

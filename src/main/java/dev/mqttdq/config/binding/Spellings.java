@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.value.VariableReference;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,9 +34,25 @@ public final class Spellings {
         return choices.contains(text) ? text : SYNONYMS.getOrDefault(text, text);
     }
 
-    /** Replaces a URL at {@code prefix + "server"} with the address and the settings that its scheme implies. */
-    static void expandUrl(Map<String, Object> tree, String prefix, String path, ValidationReport findings) {
-        Matcher url = URL.matcher(String.valueOf(tree.get(prefix + "server")));
+    /** The host and port of a URL; any other text is returned unchanged. */
+    static String addressOf(String server) {
+        Matcher url = URL.matcher(server);
+        return url.matches() ? url.group(2) : server;
+    }
+
+    /**
+     * Replaces a URL at {@code prefix + "server"} with the address and the settings that its scheme implies. A variable
+     * stays in place, so that it is recorded as one.
+     */
+    static void expandUrl(
+            Map<String, Object> tree,
+            String prefix,
+            String path,
+            Function<String, @Nullable String> environment,
+            ValidationReport findings) {
+        String written = String.valueOf(tree.get(prefix + "server"));
+        Matcher url =
+                URL.matcher(VariableReference.nameIn(written).map(environment).orElse(written));
         if (!url.matches()) {
             return;
         }
@@ -50,7 +67,7 @@ public final class Spellings {
         } else if (url.group(3) != null && !url.group(3).equals("/")) {
             findings.refuse(SettingsTree.dotted(path, prefix + "server"), "can have a path only with ws:// or wss://");
         }
-        tree.put(prefix + "server", url.group(2));
+        tree.put(prefix + "server", addressOf(written));
         implied.forEach((key, value) -> {
             Object explicit = tree.putIfAbsent(prefix + key, value);
             if (explicit != null && !word(explicit, List.of()).equalsIgnoreCase(value)) {

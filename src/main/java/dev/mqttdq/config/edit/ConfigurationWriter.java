@@ -387,6 +387,7 @@ public final class ConfigurationWriter {
             }
         }
         List<Notice> notices = new ArrayList<>(next.notices());
+        notices.addAll(service.renameMistakes(next));
         AccessChanges.remainingLogins(service.current(), next, candidate.removedUsers())
                 .ifPresent(notices::add);
         AccessChanges.remainingAtPeers(service.current(), next).ifPresent(notices::add);

@@ -35,10 +35,13 @@ final class ConfigMapSource implements ConfigurationSource {
     @Override
     public Optional<Version> fallback() {
         ConfigMapSnapshot snapshot = versions.fallback();
-        if (versions.lastGood().equals(Optional.of(snapshot))) {
-            return lastGood();
-        }
-        return Optional.of(version(snapshot, ValidationReport::new));
+        return Optional.of(version(snapshot, () -> reportForFallback(snapshot, versions)));
+    }
+
+    /** Only the last good version may have mistakes. */
+    static ValidationReport reportForFallback(ConfigMapSnapshot snapshot, ConfigMapVersions versions) {
+        boolean isLastGood = versions.lastGood().equals(Optional.of(snapshot));
+        return isLastGood ? ValidationReport.toleratingMistakes() : new ValidationReport();
     }
 
     private Version version(ConfigMapSnapshot snapshot, Supplier<ValidationReport> findings) {

@@ -1,11 +1,11 @@
 package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.source.ConfigMapSnapshot;
 import dev.mqttdq.config.source.ConfigMapVersions;
 import dev.mqttdq.config.source.SecretFiles;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.cloud.kubernetes.commons.config.SourceDataEntriesProcessor;
@@ -29,17 +29,24 @@ public final class ConfigMapStartup implements ApplicationListener<ApplicationEn
                             "configMapLogging",
                             Map.of("logging.level." + SourceDataEntriesProcessor.class.getName(), "error")));
             ConfigurationLoader loader = new ConfigurationLoader(event.getEnvironment(), SecretFiles.ofProcess());
-            loader.versions().stream()
-                    .flatMap(versions -> Stream.of(versions.newest(), versions.fallback()))
-                    .filter(snapshot -> isValid(snapshot, loader))
-                    .findFirst()
-                    .ifPresent(loader::install);
+            loader.versions().ifPresent(versions -> installValid(versions, loader));
         }
     }
 
-    private static boolean isValid(ConfigMapSnapshot snapshot, ConfigurationLoader loader) {
+    /** Chooses as {@link VersionTracker} will, so that both use the same version. */
+    private static void installValid(ConfigMapVersions versions, ConfigurationLoader loader) {
+        ConfigMapSnapshot newest = versions.newest();
+        ConfigMapSnapshot fallback = versions.fallback();
+        if (isValid(newest, new ValidationReport(), loader)) {
+            loader.install(newest);
+        } else if (isValid(fallback, ConfigMapSource.reportForFallback(fallback, versions), loader)) {
+            loader.install(fallback);
+        }
+    }
+
+    private static boolean isValid(ConfigMapSnapshot snapshot, ValidationReport findings, ConfigurationLoader loader) {
         try {
-            loader.load(snapshot);
+            loader.load(snapshot, findings);
             return true;
         } catch (InvalidConfigurationException e) {
             // ConfigurationService reports the problems once logging is set up.

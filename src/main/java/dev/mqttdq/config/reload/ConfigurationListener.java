@@ -18,6 +18,11 @@ public interface ConfigurationListener {
         return List.of();
     }
 
+    /** Whether a removed or disabled bridge has left a queue of this name, which {@code renamed_from} can take over. */
+    default boolean hasOrphan(String name) {
+        return false;
+    }
+
     /** Describes the stored messages that the reserved candidate would drop. Called before {@link #release}. */
     default List<String> losses() {
         return List.of();

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -259,7 +260,29 @@ public final class ConfigurationLoader {
         }
 
         findings.throwIfAny();
+        refuseExclusionsOfEnvironment(configuration, ofFile, all);
         return configuration.with(findings.notices());
+    }
+
+    /**
+     * A mistake in the last good file is tolerated because that text has run before. An exclusion from a variable or a
+     * property may have changed since, and would then let private topics through.
+     */
+    private static void refuseExclusionsOfEnvironment(
+            Configuration configuration, Map<String, Object> ofFile, Map<String, Object> all) {
+        ValidationReport strict = new ValidationReport();
+        configuration.bridges().forEach((name, bridge) -> {
+            boolean fromVariable = configuration.variables().containsKey("bridges." + name + ".exclude_topic");
+            if (fromVariable || !Objects.equals(exclusionIn(ofFile, name), exclusionIn(all, name))) {
+                FilterMistakes.checkExclusions(configuration, bridge, strict);
+            }
+        });
+        strict.throwIfAny();
+    }
+
+    private static @Nullable Object exclusionIn(Map<String, Object> tree, String bridge) {
+        return SettingsTree.map(SettingsTree.map(tree.get("bridges")).get(bridge))
+                .get("exclude_topic");
     }
 
     Map<String, Object> tree(ConfigMapSnapshot snapshot) {

@@ -8,6 +8,7 @@ import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.RuntimeWarnings;
+import dev.mqttdq.config.advice.RenameMistakes;
 import dev.mqttdq.config.reload.ConfigurationSource.Version;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
@@ -102,6 +103,7 @@ public final class ConfigurationService
         properties = new MqttDqProperties(new ConfigurationState(loaded, 1, origin, now, start.reload()));
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
+        loaded.resolvedServers().forEach(log::info);
         properties.updateNameChange(loader.site().change());
         warnings().forEach(log::warn);
         // The last good version lacks the operator's latest changes, so it must not cause any removal.
@@ -355,6 +357,12 @@ public final class ConfigurationService
                 : loaded;
     }
 
+    /** The warnings about the renames of a candidate. Call it on this service's thread, before that is applied. */
+    public List<Notice> renameMistakes(Configuration candidate) {
+        return RenameMistakes.between(
+                current(), candidate, name -> properties.listeners().stream().anyMatch(one -> one.hasOrphan(name)));
+    }
+
     /** Reloads the configuration. Call it on this service's thread. */
     public Reload reloadNow() {
         ReloadEvent event = new ReloadEvent(this);
@@ -406,11 +414,15 @@ public final class ConfigurationService
             return recordOutcome(now, Reload.Outcome.UNCHANGED, List.of());
         }
         ConfigurationDiff diff = ConfigurationDiff.between(before, loaded);
+        renameMistakes(loaded).forEach(Notice::log);
         properties.update(state().next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of())));
         log.info("configuration generation {}: {}", state().generation(), diff);
         AccessChanges.remainingLogins(before, loaded).ifPresent(Notice::log);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
+        loaded.resolvedServers().stream()
+                .filter(line -> !before.resolvedServers().contains(line))
+                .forEach(log::info);
         List<Problem> failures = new ArrayList<>();
         for (ConfigurationListener listener : properties.listeners()) {
             try {

@@ -2,8 +2,10 @@ package dev.mqttdq.config.reload;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.advice.RenameMistakes;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.ValidationReport;
@@ -88,7 +90,9 @@ public final class VersionTracker {
     /** The resource problems that an edit introduces. A restart must not apply what a reload would reject. */
     private List<Problem> regressions(Version lastGood, Configuration loaded) {
         try {
-            return loader.resources().introducedAtStart(lastGood.load().get(), loaded);
+            Configuration before = lastGood.load().get();
+            RenameMistakes.between(before, loaded, null).forEach(Notice::log);
+            return loader.resources().introducedAtStart(before, loaded);
         } catch (InvalidConfigurationException e) {
             log.debug("The last good configuration has become invalid, so it is no alternative", e);
             return List.of();
@@ -183,9 +187,19 @@ public final class VersionTracker {
         return activeFile;
     }
 
-    /** Whether the file has an edit that is rejected or not read yet. */
+    /**
+     * Whether the file has an edit that is rejected or not read yet. A rejected file has none if it equals the last
+     * good copy, as after an upgrade that recognizes a further mistake.
+     */
     public boolean hasPendingEdit() {
-        return !fingerprint().equals(activeFingerprint);
+        if (activeFingerprint != null) {
+            return !fingerprint().equals(activeFingerprint);
+        }
+        try {
+            return !source.newest().tree().equals(activeFile);
+        } catch (InvalidConfigurationException unparsable) {
+            return true;
+        }
     }
 
     /** A removed secret file counts too, because it may revoke a user. */

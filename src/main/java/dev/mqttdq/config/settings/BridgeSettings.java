@@ -6,6 +6,7 @@ import dev.mqttdq.config.value.Outbound;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Quiet;
+import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.Qos;
@@ -19,6 +20,7 @@ import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.bind.Name;
@@ -177,6 +179,16 @@ public record BridgeSettings(
     /** The filters that exclude messages although their topic matches. */
     public TopicFilters excluded() {
         return excludeTopic == null ? TopicFilters.NONE : excludeTopic;
+    }
+
+    /**
+     * The unset variable, if any, that {@code exclude_topic} names. The bridge must then send nothing, because it
+     * cannot tell which topics are private.
+     */
+    public Optional<String> unsetExclusion() {
+        return excluded().all().stream()
+                .flatMap(filter -> VariableReference.nameIn(filter.value()).stream())
+                .findFirst();
     }
 
     /** The three settings that add the arrival time to payloads; null if payloads stay unchanged. */

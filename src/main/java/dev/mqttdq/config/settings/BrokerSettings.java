@@ -175,7 +175,11 @@ public record BrokerSettings(
     public @Nullable String alpn() {
         // Without ALPN, AWS expects HTTP on this port.
         boolean isMqttAtHttps = chosenProfile == Profile.AWS_IOT_CORE && broker.port() == 443 && !access.isWebSocket();
-        return ssl.alpn() == null && isMqttAtHttps ? "x-amzn-mqtt-ca" : ssl.alpn();
+        if (ssl.alpn() != null || !isMqttAtHttps) {
+            return ssl.alpn();
+        }
+        // Without a client certificate, a custom authorizer checks the credentials. A bundle may hold a certificate.
+        return ssl.certfile() == null && ssl.bundle() == null ? "mqtt" : "x-amzn-mqtt-ca";
     }
 
     /** The broker's address; null if it comes from a variable that is not set. */
@@ -269,12 +273,10 @@ public record BrokerSettings(
         public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true, true);
     }
 
-    /** Whether there is a password, and it leaves this machine. */
+    /** Whether there is a password, and it leaves this machine. An unset variable counts: the service may have it. */
     public boolean sendsPasswordOverNetwork() {
-        boolean isSet = !password.isEmpty()
-                && VariableReference.nameIn(password.value()).isEmpty();
         boolean crossesNetwork = access.proxy() != null || !servers().stream().allMatch(ServerAddress::isThisMachine);
-        return (isSet || access.passwordFile() != null) && crossesNetwork;
+        return (!password.isEmpty() || access.passwordFile() != null) && crossesNetwork;
     }
 
     /** The server followed by its fallbacks. */

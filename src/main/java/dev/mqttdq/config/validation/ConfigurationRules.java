@@ -298,10 +298,7 @@ public final class ConfigurationRules {
                 configuration.bridges().values(), broker -> ListenerRules.isListener(configuration, broker))) {
             BridgeSettings first = loop.bridges().get(0);
             String path = "bridges." + first.name() + ".remote_topic";
-            String advice =
-                    loop.bridges().stream().anyMatch(bridge -> bridge.source().isListener())
-                            ? "a remote has the listener's own port, so change one of the two ports"
-                            : "exclude them from one bridge with exclude_topic, or set site (or max_hops) there";
+            String advice = adviceOn(loop);
             String names = loop.bridges().stream().map(BridgeSettings::name).collect(Collectors.joining("', '"));
             if (loop.certain()) {
                 findings.refuse(
@@ -314,6 +311,17 @@ public final class ConfigurationRules {
                         + names + "'; " + advice);
             }
         }
+    }
+
+    private static String adviceOn(LoopFinder.Loop loop) {
+        if (loop.bridges().stream().anyMatch(bridge -> bridge.source().isListener())) {
+            return "a remote has the listener's own port, so change one of the two ports";
+        }
+        String exclusion = "exclude them from one bridge with exclude_topic, or ";
+        if (loop.bridges().stream().allMatch(bridge -> bridge.site() != null)) {
+            return exclusion + "remove require_site_tags = false from the remotes, with which site can be lost";
+        }
+        return exclusion + "set site (or max_hops) there";
     }
 
     private void checkReceiving(BrokerSettings broker) {

@@ -27,7 +27,7 @@ final class ProfileRules {
                     .filter(known -> broker.chosenProfile() == null)
                     .ifPresent(known -> findings.warn(path + ".server looks like " + known + ": set profile = " + known
                             + " to apply its limits, or profile = none"));
-        } else if (profile.isHosted() && !broker.ssl().enable()) {
+        } else if (profile.requiresTls(broker.broker().host()) && !broker.ssl().enable()) {
             findings.warn(path + ".ssl.enable is false: " + profile + " requires TLS");
         }
     }

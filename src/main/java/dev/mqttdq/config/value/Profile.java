@@ -31,8 +31,8 @@ public enum Profile {
             new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 65_535, 0),
             ".*"),
     EMQX_CLOUD(
-            ".*\\.(emqxsl\\.(com|cn)|emqx\\.cloud|emqxcloud\\.com)",
-            new Limits(Qos.EXACTLY_ONCE, true, true, 1 << 20, 65_535, 65_535, 65_535, 65_535, 100, 0),
+            ".*\\.(emqxsl\\.(com|cn)|emqx\\.cloud|emqxcloud\\.(com|cn))",
+            new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 100, 0),
             ".*"),
     /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
     EMQX(
@@ -44,6 +44,9 @@ public enum Profile {
 
     /** The messages per second that a client of EMQX Cloud Serverless may publish. */
     public static final int EMQX_SERVERLESS_RATE = 10;
+
+    /** Its maximum payload. On the other plans, the limit depends on the deployment, whose CONNACK announces it. */
+    public static final int EMQX_SERVERLESS_PAYLOAD = 1 << 20;
 
     /** The part of a topic that AWS does not count: the name of the rule that receives the message. */
     private static final Pattern RULE = Pattern.compile("^\\$aws/rules/[^/]+/");
@@ -153,9 +156,14 @@ public enum Profile {
         return this == AWS_IOT_CORE ? Duration.ofSeconds(1) : Duration.ZERO;
     }
 
-    /** Whether it is a managed service, which requires TLS and offers no {@code $SYS} topics. */
+    /** Whether it is a managed service, which offers no {@code $SYS} topics. */
     public boolean isHosted() {
         return this != EMQX;
+    }
+
+    /** Of EMQX Cloud, only Serverless has no plain port. */
+    public boolean requiresTls(String host) {
+        return this == EMQX_CLOUD ? isEmqxServerless(host) : isHosted();
     }
 
     public boolean isEmqx() {

@@ -21,6 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.bootstrap.DefaultBootstrapContext;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
@@ -64,6 +67,20 @@ class ConfigMapSnapshotsTest {
                 }
             }
         }
+    }
+
+    @Test
+    void theEarlyStartUsesALastGoodVersionThatHasAMistake() throws IOException {
+        mount(Map.of("bridges.conf", "defaults = v1", "application.yaml", "server.port: 8123"));
+        ConfigMapVersions earlierRelease = loader().versions().orElseThrow();
+        earlierRelease.accepted(earlierRelease.newest());
+        StandardEnvironment environment = environment();
+
+        new ConfigMapStartup()
+                .onApplicationEvent(new ApplicationEnvironmentPreparedEvent(
+                        new DefaultBootstrapContext(), new SpringApplication(), new String[0], environment));
+
+        assertThat(environment.getProperty("server.port")).isEqualTo("8123");
     }
 
     @Test
@@ -229,6 +246,10 @@ class ConfigMapSnapshotsTest {
     }
 
     private ConfigurationLoader loader() {
+        return new ConfigurationLoader(environment(), name -> "resolved");
+    }
+
+    private StandardEnvironment environment() {
         StandardEnvironment environment = new StandardEnvironment();
         environment
                 .getPropertySources()
@@ -241,7 +262,7 @@ class ConfigMapSnapshotsTest {
                                 directory.toString(),
                                 "mqtt-dq.config-file",
                                 directory.resolve("bridges.conf").toString())));
-        return new ConfigurationLoader(environment, name -> "resolved");
+        return environment;
     }
 
     private static ConfigurationService start(ConfigurationLoader loader) {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.config.edit.ConfigurationWriter;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.LastGoodFile;
 import dev.mqttdq.file.AtomicFile;
@@ -17,7 +19,10 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -103,6 +108,53 @@ class LastGoodFileTest {
         try (ConfigurationService service = start(GOOD + edit)) {
             assertThat(service.state().isRejected()).isTrue();
             assertThat(copy()).content().doesNotContain("typo", "base_dir");
+        }
+    }
+
+    @Test
+    void aMistakenExclusionInAVariableIsNotTolerated() {
+        String text = GOOD + "bridges.b.exclude_topic = \"${EMQXDQ_PRIVATE}\"";
+        sources.variable("EMQXDQ_PRIVATE", "a/camera/#");
+        start(text).close();
+
+        sources.variable("EMQXDQ_PRIVATE", "camera/#");
+
+        assertThatThrownBy(() -> start(text)).hasMessageContaining("exclude_topic: excludes nothing");
+    }
+
+    @Test
+    void theRemedyCanBeSavedOverARefusedFileThatEqualsItsCopy() {
+        String text = GOOD.replace("localhost", "cloud.example");
+        LastGoodFile stored = new LastGoodFile(new ConfigFile(directory.resolve("c.conf")), directory.resolve("data"));
+        stored.accepted(text);
+        stored.save();
+
+        try (ConfigurationService service = start(text)) {
+            assertThat(service.state().isRejected()).isTrue();
+            ConfigurationWriter writer = new ConfigurationWriter(sources.serviceLoader(), service);
+
+            writer.write("remotes.r.ssl.enable = false", Optional.of(writer.tag()), ConfigurationWriter.Mode.PATCH);
+
+            assertThat(service.state().isRejected()).isFalse();
+        }
+    }
+
+    @Test
+    void aMistypedRenameGetsAWarningInThePreview() {
+        try (ConfigurationService service = start(GOOD.replace("bridges.b", "bridges.readings"))) {
+            ConfigurationWriter writer = new ConfigurationWriter(sources.serviceLoader(), service);
+            Function<String, List<Notice>> renaming = former -> writer.preview(
+                            GOOD + "bridges.b.renamed_from = " + former,
+                            Optional.empty(),
+                            ConfigurationWriter.Mode.REPLACE)
+                    .notices();
+
+            assertThat(renaming.apply("readings")).isEmpty();
+            assertThat(renaming.apply("raedings"))
+                    .extracting(Notice::text)
+                    .singleElement()
+                    .asString()
+                    .contains("bridges.b.renamed_from names 'raedings'", "removes 'readings'");
         }
     }
 

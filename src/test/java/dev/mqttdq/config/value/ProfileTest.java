@@ -24,6 +24,7 @@ class ProfileTest {
         "x.ala.eu-central-1.emqxsl.com, emqx-cloud, 10",
         "x.ala.cn-hangzhou.emqxsl.cn, emqx-cloud, 10",
         "x.eu-central-1.emqx.cloud, emqx-cloud, 0",
+        "x.cn-shenzhen.emqxcloud.cn, emqx-cloud, 0",
     })
     void aKnownHostSelectsItsProfileUnlessThatIsTurnedOff(String host, String profile, int rate) {
         String server = "server = \"mqtts://" + host + "\"";
@@ -86,6 +87,30 @@ class ProfileTest {
     }
 
     @Test
+    void emqxCloudDedicatedHasAPlainPortAndItsOwnSizeLimit() {
+        String dedicated = "server = \"x.eu-central-1.emqx.cloud:1883\"";
+
+        assertThat(ConfigurationSources.valid("", dedicated).remote().limits().payload())
+                .isEqualTo(Integer.MAX_VALUE);
+        assertThat(warnings("", dedicated)).noneMatch(text -> text.contains("TLS"));
+        assertThat(warnings("", "server = \"x.emqxsl.com:1883\"")).anyMatch(text -> text.contains("requires TLS"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "username = u, mqtt",
+        "'ssl { certfile = c.pem, keyfile = k.pem }', x-amzn-mqtt-ca",
+        "ssl.bundle = aws, x-amzn-mqtt-ca",
+        "ssl.alpn = other, other"
+    })
+    void awsOnPort443GetsTheAlpnOfItsAuthentication(String setting, String alpn) {
+        String server = "server = \"mqtts://x-ats.iot.eu-west-1.amazonaws.com:443\", ";
+
+        assertThat(ConfigurationSources.valid("", server + setting).remote().alpn())
+                .isEqualTo(alpn);
+    }
+
+    @Test
     void singleLimitsCanBeOverridden() {
         assertThat(ConfigurationSources.valid("", "profile = emqx-cloud, profile_limits.max_publish_rate = 10")
                         .configuration()
@@ -94,7 +119,7 @@ class ProfileTest {
                 .singleElement()
                 .extracting(BrokerSettings::limits)
                 .extracting("rate", "payload")
-                .containsExactly(10, 1 << 20);
+                .containsExactly(10, Integer.MAX_VALUE);
         assertThat(ConfigurationSources.valid("", "profile_limits.max_inflight = 1")
                         .problems())
                 .extracting(Problem::key)
