@@ -170,13 +170,17 @@ tests:
               description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
               runbook: docs/reference/alerts.md#mqttdqbridgepartial
 
-  - name: a lost local subscription is told of, but not that of a disabled bridge
+  - name: a lost local subscription is told of, but not that of a disabled bridge or a remote source
     interval: 1m
     input_series:
       - series: mqtt_dq_bridge_local_connected{instance="a", bridge="lost"}
         values: 0x10
       - series: emqx_bridge_mqtt_dq_bridge_status{instance="a", bridge="lost", status="disabled"}
         values: 0x10
+      - series: mqtt_dq_bridge_local_connected{instance="a", bridge="commands"}
+        values: 0x10
+      - series: mqtt_dq_bridge_source_is_remote{instance="a", bridge="commands"}
+        values: 1x10
       - series: mqtt_dq_bridge_local_connected{instance="a", bridge="off"}
         values: 0x10
       - series: emqx_bridge_mqtt_dq_bridge_status{instance="a", bridge="off", status="disabled"}

@@ -83,9 +83,11 @@ groups:
           runbook: docs/reference/alerts.md#mqttdqbridgepartial
 
       - alert: MqttDqLocalDisconnected
+        # An outage of a remote source is a link outage, which MqttDqBridgePartial reports.
         expr: >-
           mqtt_dq_bridge_local_connected == 0
           unless on (instance, bridge) emqx_bridge_mqtt_dq_bridge_status{status="disabled"} == 1
+          unless on (instance, bridge) mqtt_dq_bridge_source_is_remote == 1
         for: 2m
         labels:
           severity: critical
@@ -332,6 +334,7 @@ groups:
         expr: >-
           mqtt_dq_queue_subscribers == 0 and on (instance, queue) mqtt_dq_queue_messages > 0
           unless on (instance, queue) (mqtt_dq_queue_group_levels > 0 unless mqtt_dq_queue_for_workers == 1)
+          unless on (instance, queue) mqtt_dq_queue_for_outcomes == 1
         for: 12h
         labels:
           severity: info

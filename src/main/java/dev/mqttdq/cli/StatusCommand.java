@@ -11,7 +11,10 @@ import dev.mqttdq.response.BridgeSummary;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.StatusResponse;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -122,7 +125,7 @@ final class StatusCommand implements Callable<Integer> {
                         "FULL-IN",
                         "REASON"),
                 bridges.stream().map(StatusCommand::row));
-        bridges.forEach(this::printNotes);
+        printNotes(bridges);
         List<BridgeSummary> batched =
                 bridges.stream().filter(bridge -> bridge.batches() != null).toList();
         if (!batched.isEmpty()) {
@@ -137,17 +140,29 @@ final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */
-    private void printNotes(BridgeSummary bridge) {
-        if (bridge.status().equals("ok")) {
-            Stream.concat(
-                            Stream.ofNullable(bridge.advice()),
-                            bridge.warnings().stream().map(BridgeSummary.Warning::message))
-                    .forEach(note -> terminal.out().println("Note on " + bridge.name() + ": " + note));
+    /** Bridges that share a broker share its notes, so each is printed once. */
+    private void printNotes(List<BridgeSummary> bridges) {
+        Map<String, List<String>> bridgesByNote = new LinkedHashMap<>();
+        for (BridgeSummary bridge : bridges) {
+            notes(bridge)
+                    .distinct()
+                    .forEach(note -> bridgesByNote
+                            .computeIfAbsent(note, any -> new ArrayList<>())
+                            .add(bridge.name()));
         }
-        bridge.warnings().stream()
-                .filter(BridgeSummary.Warning::lost)
-                .forEach(warning -> terminal.out().println("Note on " + bridge.name() + ": " + warning.advice()));
+        bridgesByNote.forEach(
+                (note, names) -> terminal.out().println("Note on " + String.join(", ", names) + ": " + note));
+    }
+
+    /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */
+    private static Stream<String> notes(BridgeSummary bridge) {
+        Stream<String> remedies =
+                bridge.warnings().stream().filter(BridgeSummary.Warning::lost).map(BridgeSummary.Warning::advice);
+        if (!bridge.status().equals("ok")) {
+            return remedies;
+        }
+        Stream<String> warnings = bridge.warnings().stream().map(BridgeSummary.Warning::message);
+        return Stream.concat(Stream.ofNullable(bridge.advice()), Stream.concat(warnings, remedies));
     }
 
     private static List<String> row(BridgeSummary bridge) {

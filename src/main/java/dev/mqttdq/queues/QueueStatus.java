@@ -196,7 +196,9 @@ final class QueueStatus {
             found.add(Kind.DEAD_LETTERS.with(
                     "undelivered messages are kept as dead letters; fix the cause and resend them"));
         }
-        if (queue.settings().expectsConsumers() && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
+        boolean needsConsumers =
+                queue.settings().expectsConsumers() && !queue.settings().holdsOutcomes();
+        if (needsConsumers && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
             found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
         }
         return found;

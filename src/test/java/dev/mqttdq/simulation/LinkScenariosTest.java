@@ -367,6 +367,29 @@ class LinkScenariosTest {
     }
 
     @Test
+    void regularCutsOfBusyAndIdleConnectionsAreNoIdleTimeout() throws IOException {
+        site.start(UP + DOWN + "remotes.cloud.max_reconnect_delay_s = 1");
+
+        for (int cut = 0; cut < 6; cut++) {
+            site.run(ofSeconds(25));
+            site.local.publish("data/1", "reading");
+            site.run(ofSeconds(1));
+            site.gateway.closeAll();
+            site.run(ofSeconds(1));
+            assertThat(warning("down", "idle_timeout")).isNull();
+        }
+    }
+
+    @Test
+    void aRemoteSourceWithoutADropCounterGetsNoLastingNote() throws IOException {
+        site.start(DOWN);
+
+        site.run(ofMinutes(5));
+
+        assertThat(warning("down", "loss_unobservable")).isNull();
+    }
+
+    @Test
     void irregularDropsAndOneRestartAreNoIdleTimeout() throws IOException {
         site.start(UP + DOWN + "remotes.cloud.max_reconnect_delay_s = 1");
 

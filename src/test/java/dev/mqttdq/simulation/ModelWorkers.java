@@ -36,6 +36,9 @@ final class ModelWorkers {
     Consumer<String> onReceived = job -> {};
     Predicate<String> rejects = job -> false;
 
+    /** Such a job is neither acknowledged nor rejected. */
+    Predicate<String> ignores = job -> false;
+
     /** Such a job ends its worker at once, which is then restarted. */
     Predicate<String> crashes = job -> false;
 
@@ -132,7 +135,9 @@ final class ModelWorkers {
 
         private void finish(String job, Delivery delivery) {
             running--;
-            if (!closed) {
+            if (!closed && ignores.test(job)) {
+                work();
+            } else if (!closed) {
                 boolean success = !rejects.test(job);
                 if (success) {
                     succeeded.add(job);

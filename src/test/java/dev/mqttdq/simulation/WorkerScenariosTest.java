@@ -45,6 +45,21 @@ class WorkerScenariosTest extends WorkQueueScenario {
         assertThat(stats().acked()).isEqualTo(30);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void jobsThatAWorkerNeverAnswersBecomeDeadLettersAndStopNoOthers(int maxDeliveries) {
+        start("ack_timeout = 1s, max_deliveries = " + maxDeliveries);
+        publish(180, 1);
+        workers.jobTime = job -> ofMillis(1);
+        workers.ignores = job -> job.endsWith("5");
+        workers.start(1);
+
+        site.run(ofMinutes(5));
+
+        assertThat(stats().acked()).isEqualTo(162);
+        assertThat(deadLetters()).isEqualTo(18);
+    }
+
     @Test
     void aJobBehindAStuckOneDoesNotFail() {
         start("ack_timeout = 4s, max_deliveries = 2");

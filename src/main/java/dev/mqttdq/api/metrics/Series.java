@@ -148,6 +148,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "1 while the bridge is subscribed at its source",
                     bridge -> flag(bridge.enabled() && bridge.localConnected())),
             BRIDGE.series(
+                    "mqtt_dq_bridge_source_is_remote",
+                    "1 if the bridge subscribes at a remote",
+                    bridge -> flag(bridge.hasRemoteSource())),
+            BRIDGE.series(
                     "mqtt_dq_bridge_oldest_age_seconds",
                     "Age of the bridge's oldest message",
                     bridge -> bridge.oldestAgeMs() / 1000.0),
@@ -317,6 +321,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_for_workers",
                     "1 if the queue has consumers = workers",
                     queue -> flag(queue.consumers() == MessageQueueSettings.ConsumerType.WORKERS)),
+            QUEUE_SETTINGS.series(
+                    "mqtt_dq_queue_for_outcomes",
+                    "1 if the queue has no source and the filter #, as an outcome queue does",
+                    queue -> flag(queue.holdsOutcomes())),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
                     "1 while the queue is connected to its source",

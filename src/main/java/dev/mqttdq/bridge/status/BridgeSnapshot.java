@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -178,6 +179,10 @@ public record BridgeSnapshot(
                 .filter(connector -> connector.index() == index)
                 .mapToLong(connector -> connector.backlog() + connector.inflight())
                 .sum();
+    }
+
+    public boolean hasRemoteSource() {
+        return source != null && !source.equals(BrokerSettings.LOCAL) && !source.equals(BrokerSettings.LISTENER);
     }
 
     public boolean lacksOwner() {

@@ -161,6 +161,9 @@ public final class StatusRules {
         if (error != null && error.cause() == Cause.CLIENT_ID_CONFLICT) {
             return "Check the broker's log for this client ID, and give each site its own clientid_prefix";
         }
+        if (error != null && error.cause() == Cause.TRANSFER_INTERRUPTED) {
+            return "Check the link, or send smaller messages";
+        }
         if (error != null && error.cause().isUnstableConnection()) {
             return "Check the remote's log, quota, ACL rules and message limits"
                     + (losing ? "" : "; queued messages stay on disk");

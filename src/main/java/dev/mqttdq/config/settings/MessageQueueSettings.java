@@ -193,6 +193,11 @@ public record MessageQueueSettings(
         return !hasGroups() || consumers == ConsumerType.WORKERS;
     }
 
+    /** Whether it has the form of an outcome queue, which is a history that needs no consumer. */
+    public boolean holdsOutcomes() {
+        return !hasSource() && topicFilter.value().equals("#");
+    }
+
     public boolean hasGroups() {
         return groupLevels > 0;
     }

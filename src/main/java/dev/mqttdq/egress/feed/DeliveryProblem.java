@@ -34,11 +34,16 @@ public record DeliveryProblem(Cause cause, String text) {
         /** The receiver of a batched link does not confirm the batches. */
         NO_RECEIPTS,
         /** The remote closes the connection above some message rate. */
-        RATE_LIMITED;
+        RATE_LIMITED,
+        /** Connections end before a large message has been transferred. */
+        TRANSFER_INTERRUPTED;
 
         /** Whether connections succeed but do not last. */
         public boolean isUnstableConnection() {
-            return this == CLIENT_ID_CONFLICT || this == POISON_SUSPECTED || this == RATE_LIMITED;
+            return switch (this) {
+                case CLIENT_ID_CONFLICT, POISON_SUSPECTED, RATE_LIMITED, TRANSFER_INTERRUPTED -> true;
+                default -> false;
+            };
         }
     }
 

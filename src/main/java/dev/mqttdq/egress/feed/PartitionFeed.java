@@ -520,6 +520,11 @@ public final class PartitionFeed {
         park(message, delay);
     }
 
+    /** When this message is next read, it and the later ones of its topic wait until that time. */
+    public void postpone(long offset, long notBeforeNanos) {
+        attempts.postpone(offset, notBeforeNanos);
+    }
+
     /** Delays a message and the later ones of its topic, without counting an attempt. */
     public void park(StoredMessage message, Duration delay) {
         inflight.remove(message.offset());

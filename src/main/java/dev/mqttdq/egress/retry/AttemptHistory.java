@@ -53,6 +53,11 @@ public final class AttemptHistory {
         byOffset.put(offset, new Failures(of(offset).attempts + 1, 0, notBefore));
     }
 
+    public void postpone(long offset, long notBefore) {
+        Failures earlier = of(offset);
+        byOffset.put(offset, new Failures(earlier.attempts, earlier.closes, notBefore));
+    }
+
     public void endBackOffs(long now) {
         byOffset.replaceAll((offset, failures) -> new Failures(failures.attempts, failures.closes, now));
     }

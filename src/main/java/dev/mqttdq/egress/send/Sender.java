@@ -94,6 +94,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     private final AckTimeout ackTimeout;
     private final BackOff retryDelays;
     private final DeliveryOutcomes outcomes;
+    private final InterruptedTransfers transfers = new InterruptedTransfers();
 
     /** The packets that await the remote's response, in the order of sending. */
     protected final Set<T> inflight = new LinkedHashSet<>();
@@ -108,9 +109,16 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     private int parkedTopics;
 
+    /** As of the last {@link #checkAckTimeout}. */
+    private boolean transferring;
+
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
+
+    /** Since when the oldest packet in flight may have had the link to itself. */
+    private long lastResponseAt;
+
     private long bytesCounted;
     private volatile long lastProgress;
     private volatile FlowStats flowStats = FlowStats.NONE;
@@ -221,7 +229,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     @Override
     public final boolean suspendSession() {
-        return owner.suspendSession();
+        // A resumed session would repeat the message at once.
+        return !transfers.closedOnHeld() && owner.suspendSession();
     }
 
     /** Whether a suspect or a retry may be sent now. */
@@ -257,9 +266,11 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     /** How closed connections are delaying messages; null if they are not. */
     public @Nullable DeliveryProblem closeProblem() {
-        return hangUpProblem == null && lastAction == Action.RESEND_UNSUSPECTED && isBehind()
-                ? TRANSIENT_CLOSES
-                : hangUpProblem;
+        if (hangUpProblem != null) {
+            return hangUpProblem;
+        }
+        boolean closesAreTransient = lastAction == Action.RESEND_UNSUSPECTED && isBehind();
+        return DeliveryProblem.moreUrgent(transfers.problem(), closesAreTransient ? TRANSIENT_CLOSES : null);
     }
 
     /** Why messages are not delivered although the connection works; null if there is no such problem. */
@@ -276,6 +287,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
     public void connected(Connack limits, boolean moved) {
         this.limits = limits;
         connectedAt = now();
+        lastResponseAt = connectedAt;
+        transfers.connected(connectedAt);
         bytesCounted = 0;
         ackTimeout.restart();
         window.open(limits);
@@ -299,7 +312,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
                     .max()
                     .ifPresent(ackTimeout::timedOut);
         }
-        if (inflight.isEmpty()) {
+        Transmission oldest = oldestInflight();
+        long attemptNanos = oldest == null ? 0 : Math.min(now() - oldest.sentAtNanos(), now() - lastResponseAt);
+        transfers.closed(oldest, attemptNanos, nanosSinceConnected(), now());
+        if (oldest == null || transfers.isExplainedByLink()) {
             return InFlight.NONE;
         }
         return wasAlone(reason) ? lonePacket() : InFlight.SEVERAL;
@@ -309,6 +325,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
         lastAction = action;
         if (action != Action.RESUME) {
             interrupt(reason, action);
+        }
+        if (action == Action.PARK && transfers.closedOnHeld()) {
+            // A message is only postponed when it is read.
+            requeue(reason);
         }
     }
 
@@ -355,7 +375,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Returns the failure if the acknowledgement of the oldest packet is overdue, or null. Call it periodically. */
     public @Nullable RemoteException checkAckTimeout(@Nullable PublishingConnection connection) {
         Transmission oldest = oldestInflight();
-        if (!ackTimeout.isOverdue(oldest, connection == null || connection.isTransferring(), now()) || oldest == null) {
+        transferring = connection != null && connection.isTransferring();
+        if (!ackTimeout.isOverdue(oldest, connection == null || transferring, now()) || oldest == null) {
             return null;
         }
         String missing = oldest.publish().qos() == Qos.AT_MOST_ONCE
@@ -368,12 +389,14 @@ public abstract class Sender<T extends Transmission> implements Workload {
     }
 
     /**
-     * Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Call it
-     * periodically.
+     * Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Neither
+     * is the transfer of a large message. Call it periodically.
      */
     public final void sampleProgress(boolean paused, boolean healthy) {
+        Transmission oldest = oldestInflight();
+        boolean isMoving = transferring && healthy && oldest != null && InterruptedTransfers.isLarge(oldest);
         boolean heldBack = paused || (flowStats.bottleneck() == Bottleneck.RATE_LIMIT && healthy);
-        if ((heldBack && isIdle()) || !isBehind()) {
+        if (isMoving || (heldBack && isIdle()) || !isBehind()) {
             progressed();
         }
     }
@@ -428,6 +451,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
         }
         if (isResponse(failure)) {
             lastAction = Action.RESEND;
+            lastResponseAt = now();
+            transfers.completed(packet);
             owner.remoteResponded();
             ackTimeout.acknowledged(packet.publish().payload().length, now() - packet.sentAtNanos());
         }

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -71,8 +72,7 @@ final class CloseDiagnosis {
                             + " allows one connection for these credentials, and several source sessions keep displacing each other",
                     "Set " + broker.key() + ".clientid, so that all bridges subscribe in one session");
         }
-        if (series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())
-                && isIdleTimer(series)) {
+        if (isIdleTimer(series) && !isCutWhateverTheTraffic(series, closes)) {
             return idleTimeout(broker, seconds(last.facts.idle()));
         }
         if (recent.size() < CLOSES_FOR_REPORT) {
@@ -83,13 +83,32 @@ final class CloseDiagnosis {
                 "Check the link, and the broker's log for the client ID '" + Printable.of(clientId) + "'");
     }
 
-    /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
     private static boolean isIdleTimer(List<Close> series) {
+        return series.stream().allMatch(close -> close.facts.mayBeTakeover() && close.facts.hadNothingInFlight())
+                && isTimer(series, Disconnect::idle);
+    }
+
+    /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
+    private static boolean isTimer(List<Close> series, Function<Disconnect, Duration> time) {
         LongSummaryStatistics millis = series.stream()
-                .mapToLong(close -> close.facts.idle().toMillis())
+                .mapToLong(close -> time.apply(close.facts).toMillis())
                 .summaryStatistics();
         return millis.getMin() >= MIN_TIMER.toMillis()
                 && millis.getMax() - millis.getMin() <= Math.max(300, millis.getMin() / 50);
+    }
+
+    /** Regular cuts also hit an idle connection after equal times. Two things tell them from an idle timeout. */
+    private static boolean isCutWhateverTheTraffic(List<Close> series, List<Close> all) {
+        Disconnect last = series.get(series.size() - 1).facts;
+        boolean hadTraffic = last.lifetime().minus(last.idle()).compareTo(MIN_TIMER) > 0;
+        if (hadTraffic && isTimer(series, Disconnect::lifetime)) {
+            return true;
+        }
+        long sinceNanos = series.get(0).atNanos;
+        Duration busy = last.idle().minus(MIN_TIMER.dividedBy(2));
+        return all.stream()
+                .filter(close -> close.atNanos - sinceNanos >= 0 && close.facts.mayBeTakeover())
+                .anyMatch(close -> close.facts.idle().compareTo(busy) < 0);
     }
 
     private static String observed(List<Close> recent) {

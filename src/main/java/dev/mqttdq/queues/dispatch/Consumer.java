@@ -6,8 +6,11 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.store.StoredMessages.Place;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -38,8 +41,17 @@ public final class Consumer {
     /** In the order of sending. */
     private final Set<Sent> inflight = new LinkedHashSet<>(2);
 
-    /** Deliveries that have timed out, by their number. They count against the window until the client responds. */
+    /** Deliveries that have timed out, by their number. They count against the window until a later one is answered. */
     private final TreeMap<Long, Sent> overdue = new TreeMap<>();
+
+    /** When the client passed over a delivery in flight, by responding to a later one. It has started it by then. */
+    private final Map<Sent, Long> passedAtNanos = new HashMap<>(2);
+
+    /** Deliveries that have timed out after the client passed over them. It may never respond to them. */
+    private final Set<Sent> skipped = new HashSet<>(2);
+
+    /** Their messages. The client is likely to skip another copy too. */
+    private final Set<DeliveryState> skippedMessages = new HashSet<>(2);
 
     private long deliveries;
     private long lastResponded;
@@ -63,6 +75,14 @@ public final class Consumer {
 
     /** One delivery of a message. They are numbered from 1 for each consumer. */
     record Sent(long number, DeliveryState message, long atNanos) {}
+
+    /**
+     * The messages of a timeout, the oldest first.
+     *
+     * @param failed those that the consumer could start
+     * @param blocked those that may have waited behind another one
+     */
+    record Timeout(List<DeliveryState> failed, List<DeliveryState> blocked) {}
 
     public Consumer(QueueTopic topic, Subscriber subscriber) {
         this.topic = topic;
@@ -142,6 +162,7 @@ public final class Consumer {
     /** MQTT cannot recall a delivery, so it counts against the window until the client responds. */
     void cancel(Sent sent) {
         inflight.remove(sent);
+        passedAtNanos.remove(sent);
         overdue.put(sent.number(), sent);
         exclusive = false;
     }
@@ -151,7 +172,9 @@ public final class Consumer {
         if (blocked || exclusive || displaced) {
             return 0;
         }
-        return Math.max(0, Math.min(batchSize, window - inflight.size() - overdue.size()));
+        return Math.max(
+                0,
+                Math.min(batchSize, window - inflight.size() - pendingOverdue().size()));
     }
 
     int inflight() {
@@ -160,6 +183,11 @@ public final class Consumer {
 
     boolean isIdle() {
         return inflight.isEmpty() && pendingOverdue().isEmpty();
+    }
+
+    /** Whether it may have used up its Receive Maximum with deliveries that it will never answer. */
+    boolean isBlockedBySkipped() {
+        return blocked && inflight.isEmpty() && !skipped.isEmpty();
     }
 
     /** Its timed-out messages that it may still be working on, because it has responded to no later one. */
@@ -174,7 +202,7 @@ public final class Consumer {
     }
 
     /** Whether another message, which has timed out, may keep it from starting this one. */
-    boolean isStuckBefore(DeliveryState message) {
+    private boolean isStuckBefore(DeliveryState message) {
         Collection<Sent> pending = pendingOverdue();
         return !pending.isEmpty() && !pending.iterator().next().message().equals(message);
     }
@@ -205,6 +233,9 @@ public final class Consumer {
                 startedAtNanos = sent.atNanos();
             }
             inflight.add(sent);
+            if (!skippedMessages.isEmpty() && skippedMessages.contains(sent.message())) {
+                passedAtNanos.put(sent, sent.atNanos());
+            }
             exclusive = alone;
             batchSize = Math.min(2 * batchSize, MAX_BATCH);
         } else if (result == OfferResult.NO_ROOM) {
@@ -226,13 +257,16 @@ public final class Consumer {
             return false;
         }
         exclusive = false;
+        passedAtNanos.remove(sent);
         progressed(sent, wasOldest, now);
         return true;
     }
 
     /** Like {@link #responded}, for a delivery that has timed out. */
     boolean respondedLate(Sent sent, long now) {
-        if (overdue.remove(sent.number()) == null) {
+        if (skipped.remove(sent)) {
+            skippedMessages.remove(sent.message());
+        } else if (overdue.remove(sent.number()) == null) {
             return false;
         }
         progressed(sent, true, now);
@@ -245,6 +279,12 @@ public final class Consumer {
         if (startsNext) {
             startedAtNanos = now;
         }
+        for (Sent earlier : inflight) {
+            if (earlier.number() > sent.number()) {
+                break;
+            }
+            passedAtNanos.putIfAbsent(earlier, now);
+        }
     }
 
     /** How long it has been able to work on its oldest message in flight; 0 if it has none. */
@@ -254,13 +294,31 @@ public final class Consumer {
 
     /** How long it has been on one message, even if that has timed out. */
     long stalledNanos(long now) {
-        return pendingOverdue().isEmpty() ? workingNanos(now) : now - progressedAtNanos;
+        boolean hasTimedOut = !pendingOverdue().isEmpty() || isBlockedBySkipped();
+        return hasTimedOut ? now - progressedAtNanos : workingNanos(now);
     }
 
-    /** Makes all messages in flight overdue, and returns them, the oldest first. */
-    List<DeliveryState> timeOut() {
+    /**
+     * Ends the oldest delivery. If the client has responded to no later one, it may be stuck, so all others end too.
+     * There must be one in flight.
+     */
+    Timeout timeOut(long now) {
+        Sent oldest = inflight.iterator().next();
+        if (passedAtNanos.containsKey(oldest)) {
+            inflight.remove(oldest);
+            passedAtNanos.remove(oldest);
+            skipped.add(oldest);
+            skippedMessages.add(oldest.message());
+            exclusive = false;
+            startedAtNanos = inflight.isEmpty()
+                    ? now
+                    : passedAtNanos.getOrDefault(inflight.iterator().next(), now);
+            return new Timeout(List.of(oldest.message()), List.of());
+        }
+        int failed = isStuckBefore(oldest.message()) ? 0 : 1;
         inflight.forEach(sent -> overdue.put(sent.number(), sent));
-        return takeInflight();
+        List<DeliveryState> all = takeInflight();
+        return new Timeout(all.subList(0, failed), all.subList(failed, all.size()));
     }
 
     /**
@@ -270,12 +328,15 @@ public final class Consumer {
     List<DeliveryState> abandon() {
         subscriber = null;
         overdue.clear();
+        skipped.clear();
+        skippedMessages.clear();
         return takeInflight();
     }
 
     private List<DeliveryState> takeInflight() {
         List<DeliveryState> all = inflight.stream().map(Sent::message).toList();
         inflight.clear();
+        passedAtNanos.clear();
         exclusive = false;
         return all;
     }

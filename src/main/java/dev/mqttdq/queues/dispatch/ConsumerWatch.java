@@ -107,7 +107,7 @@ final class ConsumerWatch {
 
     private void check() {
         long now = loop.nanoTime();
-        busy.removeIf(Consumer::isIdle);
+        busy.removeIf(consumer -> consumer.isIdle() && !consumer.isBlockedBySkipped());
         if (timeoutNanos > 0) {
             busy.stream()
                     .filter(consumer -> consumer.workingNanos(now) >= timeoutNanos)
@@ -160,7 +160,9 @@ final class ConsumerWatch {
     private String describe(Consumer consumer, long limitNanos) {
         String stall = "consumer " + Printable.of(consumer.clientId()) + " has not acknowledged a message for over "
                 + Duration.ofNanos(limitNanos).toSeconds() + " s";
-        String advice = "restart it if it hangs, or set ack_timeout above the longest job";
+        String advice = timeoutNanos == 0
+                ? "restart it if it hangs, or set ack_timeout above the longest job"
+                : "restart it if it hangs, and make it acknowledge or reject every message";
         String group = consumer.group();
         if (group == null) {
             return stall + "; " + advice;

@@ -329,9 +329,9 @@ public final class Dispatcher {
     }
 
     private void timedOut(Consumer consumer) {
-        List<DeliveryState> messages = consumer.timeOut();
-        counters.inflight.addAndGet(-messages.size());
-        redelivery.timedOut(consumer, messages);
+        Consumer.Timeout timeout = consumer.timeOut(loop.nanoTime());
+        counters.inflight.addAndGet(-timeout.failed().size() - timeout.blocked().size());
+        redelivery.timedOut(consumer, timeout);
         capacityChanged(consumer);
     }
 

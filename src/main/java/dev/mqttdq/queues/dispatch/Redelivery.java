@@ -206,13 +206,13 @@ final class Redelivery {
         failed(device, message, event, true);
     }
 
-    /** @param messages all that the consumer had in flight. Only the oldest can have failed. */
-    void timedOut(Consumer consumer, List<DeliveryState> messages) {
-        for (DeliveryState message : messages) {
-            if (message.equals(messages.get(0)) && !consumer.isStuckBefore(message)) {
-                // A device that loses its link looks the same, and that is normal.
-                failed(consumer, message, "did not acknowledge it in time", consumer.group() == null);
-            } else if (!settleIfAcknowledged(message)) {
+    void timedOut(Consumer consumer, Consumer.Timeout timeout) {
+        for (DeliveryState message : timeout.failed()) {
+            // A device that loses its link looks the same, and that is normal.
+            failed(consumer, message, "did not acknowledge it in time", consumer.group() == null);
+        }
+        for (DeliveryState message : timeout.blocked()) {
+            if (!settleIfAcknowledged(message)) {
                 offerToOthers(consumer, message);
             }
         }

@@ -231,7 +231,9 @@ public final class BrokerDropWatch {
         if (readerFails && secondsSinceCounter == COUNTER_TIMEOUT_SECONDS) {
             counterFilter = null;
         }
-        if (isObservable()) {
+        // Nobody has asked to watch a remote, so its missing counter matters only after a suspected overflow.
+        boolean matters = source.isLocal() || source.watchDrops() || suspectsOverflow();
+        if (isObservable() || !matters) {
             monitor.registry().clear(WarningKind.LOSS_UNOBSERVABLE);
         } else if (readerFails || requests.areAllDenied() || connectedSeconds == COUNTER_TIMEOUT_SECONDS) {
             monitor.registry()
@@ -339,8 +341,11 @@ public final class BrokerDropWatch {
     }
 
     private boolean hadBacklog() {
-        return hadBurst
-                || monitor.registry().isActive(WarningKind.BROKER_BACKLOG)
+        return hadBurst || suspectsOverflow();
+    }
+
+    private boolean suspectsOverflow() {
+        return monitor.registry().isActive(WarningKind.BROKER_BACKLOG)
                 || monitor.registry().isActive(WarningKind.BROKER_QUEUE_FULL);
     }
 

@@ -1,0 +1,160 @@
+package dev.mqttdq.egress.send;
+
+import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.PartitionFeed;
+import dev.mqttdq.message.Printable;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a large message from restarting without end on a link that is cut before it can arrive. MQTT cannot resume a
+ * packet, so each attempt costs all the bytes sent so far.
+ *
+ * <p>After two interruptions, the message's topic waits until a connection has lasted twice as long as its longest
+ * attempt. Without such a connection, it gets one attempt an hour; a smaller message gets them more often. Belongs to
+ * the connector's loop.
+ */
+final class InterruptedTransfers {
+
+    /** A smaller message costs little to repeat. */
+    static final int LARGE_BYTES = 32 << 10;
+
+    /** A shorter attempt points to the remote's reaction rather than to a slow link. */
+    private static final long MIN_ATTEMPT_NANOS = Duration.ofSeconds(2).toNanos();
+
+    private static final int FREE_INTERRUPTIONS = 2;
+
+    /** The attempts on an unstable link use at most this much on average, unless that is less than one an hour. */
+    private static final int RETRY_BYTES_PER_SECOND = 500;
+
+    private static final long MAX_WAIT_NANOS = Duration.ofHours(1).toNanos();
+
+    /** Each further interruption doubles the wait up to this, in case the first attempts were cut early. */
+    private static final long MAX_DOUBLED_NANOS = Duration.ofMinutes(5).toNanos();
+
+    private record Message(PartitionFeed feed, long offset) {
+
+        static Message of(Delivery delivery) {
+            return new Message(delivery.feed, delivery.message.offset());
+        }
+    }
+
+    private static final class Transfer {
+        private final String topic;
+        private final int bytes;
+        private int interruptions;
+
+        /** How long a connection must have lasted. */
+        private long stableNanos;
+
+        /** Whether a connection has ended without this message since its last attempt. */
+        private boolean linkFailedWithoutIt;
+
+        Transfer(String topic, int bytes) {
+            this.topic = topic;
+            this.bytes = bytes;
+        }
+
+        boolean isHeld() {
+            return interruptions >= FREE_INTERRUPTIONS;
+        }
+    }
+
+    private final Map<Message, Transfer> transfers = new HashMap<>();
+
+    /** Of any message, so that many large messages cost no more than one. */
+    private long lastInterruptionNanos;
+
+    /** The lifetime of the previous connection; 0 if it has interrupted a transfer. */
+    private long previousLifetimeNanos;
+
+    private boolean closedOnHeld;
+    private boolean explainedByLink;
+
+    /**
+     * Records the end of a connection.
+     *
+     * @param oldest the packet that was being transferred; null for none
+     * @param attemptNanos for how long
+     */
+    void closed(@Nullable Transmission oldest, long attemptNanos, long lifetimeNanos, long now) {
+        transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
+        Transfer interrupted = null;
+        if (oldest instanceof Delivery delivery && isLarge(delivery) && attemptNanos >= MIN_ATTEMPT_NANOS) {
+            interrupted = transfers.computeIfAbsent(
+                    Message.of(delivery),
+                    any -> new Transfer(
+                            delivery.publish().topic(), delivery.publish().payload().length));
+        }
+        explainedByLink = interrupted != null && interrupted.isHeld() && interrupted.linkFailedWithoutIt;
+        previousLifetimeNanos = interrupted == null ? lifetimeNanos : 0;
+        if (interrupted == null) {
+            transfers.values().forEach(transfer -> transfer.linkFailedWithoutIt = true);
+        } else {
+            long doubled = interrupted.isHeld() ? Math.min(2 * interrupted.stableNanos, MAX_DOUBLED_NANOS) : 0;
+            interrupted.stableNanos = Math.max(interrupted.stableNanos, Math.max(2 * attemptNanos, doubled));
+            interrupted.interruptions++;
+            interrupted.linkFailedWithoutIt = false;
+            lastInterruptionNanos = now;
+        }
+        closedOnHeld = interrupted != null && interrupted.isHeld();
+    }
+
+    static boolean isLarge(Transmission packet) {
+        return packet.publish().payload().length >= LARGE_BYTES && !packet.hasPubrec();
+    }
+
+    /** Whether the last close has interrupted a message that must now wait. */
+    boolean closedOnHeld() {
+        return closedOnHeld;
+    }
+
+    /** Whether the link also fails without that message, so that the close is no sign of a poison message. */
+    boolean isExplainedByLink() {
+        return explainedByLink;
+    }
+
+    /** Delays the messages that must wait for this connection to prove stable. */
+    void connected(long now) {
+        transfers.forEach((message, transfer) -> {
+            long retryNanos = Math.min(
+                    MAX_WAIT_NANOS,
+                    Duration.ofSeconds(transfer.bytes / RETRY_BYTES_PER_SECOND).toNanos());
+            // A retry has its best chance at the start of a connection.
+            boolean isDue = previousLifetimeNanos >= transfer.stableNanos || now - lastInterruptionNanos >= retryNanos;
+            if (transfer.isHeld()) {
+                long wait = isDue ? 0 : Math.min(transfer.stableNanos, MAX_WAIT_NANOS);
+                message.feed().postpone(message.offset(), now + wait);
+            }
+        });
+    }
+
+    /** The remote has responded to this packet. */
+    void completed(Transmission packet) {
+        if (!transfers.isEmpty() && packet instanceof Delivery delivery) {
+            transfers.remove(Message.of(delivery));
+        }
+    }
+
+    /** Null unless a message is held back. */
+    @Nullable
+    DeliveryProblem problem() {
+        for (Map.Entry<Message, Transfer> entry : transfers.entrySet()) {
+            Transfer transfer = entry.getValue();
+            if (transfer.isHeld()
+                    && !entry.getKey().feed().hasPassed(entry.getKey().offset())) {
+                return new DeliveryProblem(
+                        DeliveryProblem.Cause.TRANSFER_INTERRUPTED,
+                        String.format(
+                                Locale.ROOT,
+                                "the connection ends before a message for %s (%d bytes) has arrived; it is sent again when a connection lasts long enough, and other topics continue",
+                                Printable.of(transfer.topic),
+                                transfer.bytes));
+            }
+        }
+        return null;
+    }
+}
