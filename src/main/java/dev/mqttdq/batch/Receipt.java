@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a receiver reports to the senders of one batch topic.
  *
- * @param receiver an ID that the receiver draws at each start; null from release 0.4.0
+ * @param receiver an ID that the receiver draws at each start; optional in the format, so null if it sends none
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @JsonPropertyOrder({"mqtt_dq_receipt", "receiver", "streams"})

@@ -159,8 +159,7 @@ final class ReplayCommand implements Callable<Integer> {
         } else {
             String state = replay.state();
 
-            String delivered =
-                    state.equals("done") || replay.delivered() == null ? "" : ", " + replay.delivered() + " delivered";
+            String delivered = state.equals("done") ? "" : ", " + replay.delivered() + " delivered";
             terminal.out()
                     .println("Replay " + state + ": sent " + replay.sent() + " of " + replay.messages() + " messages"
                             + delivered + reason(replay) + ".");

@@ -17,7 +17,7 @@ public record ReplayStatus(
         @Nullable String problem,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Replay replay) {
 
-    /** @param delivered Messages that the remote has acknowledged; null from release 0.4.0 */
+    /** @param delivered Messages that the remote has acknowledged */
     public record Replay(
             Instant from,
             @Nullable Instant to,
@@ -26,6 +26,6 @@ public record ReplayStatus(
             long messages,
             long bytes,
             long sent,
-            @Nullable Long delivered,
+            long delivered,
             @Nullable String reason) {}
 }
