@@ -83,8 +83,7 @@ final class CheckCommand implements Callable<Integer> {
         List<Notice> notices = new ArrayList<>(configuration.notices());
         Map<String, Object> tree = new ConfigFile(file).tree();
         if (!withEnvironment) {
-            EnvironmentNames names =
-                    new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport()));
+            EnvironmentNames names = new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree));
             Set<String> variables = System.getenv().keySet();
             // These variables may not be the service's.
             ValidationReport findings = ValidationReport.toleratingMistakes();

@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import dev.mqttdq.config.binding.Hints;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.ValidationReport;
@@ -13,11 +14,11 @@ public final class TestSettings {
     /** @param given values by component; all that have no default must be there */
     public static <R> R of(Class<R> type, Map<String, ?> given) {
         Settings<R> others = new Settings<>(type, given.keySet().toArray(String[]::new));
-        return new SettingsReader(new ValidationReport()).read(others, Map.of(), "", given);
+        return new SettingsReader(new ValidationReport(), Hints.NONE).read(others, Map.of(), "", given);
     }
 
     /** The same from values as they are written, by their keys. */
     public static <R> R read(Class<R> type, Map<String, Object> written) {
-        return new SettingsReader(new ValidationReport()).read(new Settings<>(type), written, "", Map.of());
+        return new SettingsReader(new ValidationReport(), Hints.NONE).read(new Settings<>(type), written, "", Map.of());
     }
 }

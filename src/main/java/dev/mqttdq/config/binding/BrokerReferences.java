@@ -82,7 +82,7 @@ public final class BrokerReferences {
     }
 
     private static BrokerSettings standIn(Object name) {
-        return new SettingsReader(new ValidationReport())
+        return new SettingsReader(new ValidationReport(), Hints.NONE)
                 .read(
                         BROKER,
                         Map.of("server", "localhost", "clientid_prefix", BrokerSettings.COMMON_PREFIX),

@@ -197,7 +197,7 @@ public final class EffectiveConfiguration {
             return variable;
         }
         Object plain = plain(setting, isInside ? dataDir.relativize((Path) value) : value);
-        return showsUnits && UnitWarnings.lacksUnit(setting, plain) ? UnitWarnings.withUnit(value) : plain;
+        return showsUnits && RequiredUnits.lacksUnit(setting, plain) ? RequiredUnits.withUnit(value) : plain;
     }
 
     private static Object plain(Setting setting, Object value) {

@@ -65,7 +65,7 @@ public record SettingType(
     static final String AUTO = "auto";
 
     /** The keyword for no limit. */
-    static final String INFINITY = "infinity";
+    public static final String INFINITY = "infinity";
 
     /** This duration exceeds any real wait, and is short enough for arithmetic without overflow. */
     private static final Duration LONGEST = Duration.ofDays(36_500);
@@ -131,7 +131,7 @@ public record SettingType(
     }
 
     /** @throws IllegalArgumentException that states the requirement */
-    Object parse(Object raw) {
+    public Object parse(Object raw) {
         return parser.apply(raw);
     }
 
@@ -145,11 +145,11 @@ public record SettingType(
     }
 
     /** Whether a value may name an environment variable. */
-    boolean takesVariables() {
+    public boolean takesVariables() {
         return kind != Kind.BOOLEAN && kind != Kind.INTEGER && kind != Kind.RATE;
     }
 
-    boolean accepts(Object raw) {
+    public boolean accepts(Object raw) {
         try {
             return parser.apply(raw) != null;
         } catch (IllegalArgumentException e) {
@@ -157,7 +157,7 @@ public record SettingType(
         }
     }
 
-    boolean isList() {
+    public boolean isList() {
         return kind == Kind.LIST || kind == Kind.TEXTS;
     }
 

@@ -119,13 +119,8 @@ public final class Settings<R> {
         return name.isEmpty() || keys.keySet().stream().anyMatch(key -> key.startsWith(group));
     }
 
-    /** The error message for an unknown name. */
-    public String unknown(String name, @Nullable Object value) {
-        return new KeyAdvice(this, name, value).text();
-    }
-
     /** The record of the group with this key, which is empty or ends with a dot; {@code Void} if it has none. */
-    Class<?> typeAt(String group) {
+    public Class<?> typeAt(String group) {
         for (Setting setting : byComponent.values()) {
             Settings<?> below = setting.below();
             if (below != null && group.startsWith(setting.key() + ".")) {

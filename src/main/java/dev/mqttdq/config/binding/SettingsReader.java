@@ -35,6 +35,7 @@ import org.slf4j.event.Level;
 public final class SettingsReader {
 
     private final ValidationReport findings;
+    private final Hints hints;
     private final Function<String, @Nullable String> environment;
     private final Function<String, @Nullable String> environmentOfGrants;
     private final Path dataDir;
@@ -56,6 +57,7 @@ public final class SettingsReader {
      */
     public SettingsReader(
             ValidationReport findings,
+            Hints hints,
             Function<String, @Nullable String> environment,
             Function<String, @Nullable String> environmentOfGrants,
             Path dataDir,
@@ -63,6 +65,7 @@ public final class SettingsReader {
             boolean clustered) {
         this.site = site;
         this.findings = findings;
+        this.hints = hints;
         this.environment = environment;
         this.environmentOfGrants = environmentOfGrants;
         this.dataDir = dataDir;
@@ -72,9 +75,10 @@ public final class SettingsReader {
     }
 
     /** Creates a reader without variable substitution, for settings that do not come from the configuration. */
-    public SettingsReader(ValidationReport findings) {
+    public SettingsReader(ValidationReport findings, Hints hints) {
         this(
                 findings,
+                hints,
                 name -> "${" + name + "}",
                 name -> "${" + name + "}",
                 Path.of(""),
@@ -87,8 +91,8 @@ public final class SettingsReader {
     /**
      * Creates a reader without variable substitution, for queues that are created in addition to the configured ones.
      */
-    public SettingsReader(ValidationReport findings, MessageQueuesSettings configured) {
-        this(findings);
+    public SettingsReader(ValidationReport findings, Hints hints, MessageQueuesSettings configured) {
+        this(findings, hints);
         defaults.inherit(configured);
     }
 
@@ -189,7 +193,7 @@ public final class SettingsReader {
                     return parsed;
                 }
             } else if (setting.required()) {
-                findings.refuse(key, "is required and " + type.allowed() + RefusalCause.hintForMissing(key));
+                findings.refuse(key, "is required and " + type.allowed() + hints.missingValue(key));
             }
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;
@@ -197,7 +201,7 @@ public final class SettingsReader {
             findings.refuse(
                     key,
                     shown,
-                    RefusalCause.describe(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
+                    hints.refusedValue(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
         }
         if (setting.required() || isOptional) {
             return type.standIn();
@@ -209,15 +213,11 @@ public final class SettingsReader {
         if (defaults.isImplied(key)) {
             return;
         }
-        boolean fromVariable = variables.containsKey(key);
-        StrayPlaceholders.in(setting, written, fromVariable).ifPresent(phrase -> findings.warn(key + " " + phrase));
-        NameAdvice.warning(setting, written).ifPresent(phrase -> findings.warn(key + " " + phrase));
-        if (requiresUnits && UnitWarnings.lacksUnit(setting, written)) {
-            findings.mistake(key, UnitWarnings.unitRequirement(setting));
+        if (requiresUnits && RequiredUnits.lacksUnit(setting, written)) {
+            findings.mistake(key, RequiredUnits.unitRequirement(setting));
         } else {
-            UnitWarnings.of(setting, written, parsed)
-                    .map(phrase -> fromVariable ? "has an implausible or ambiguous unit in its variable" : phrase)
-                    .ifPresent(phrase -> findings.warn(key + " " + phrase));
+            hints.oddValue(setting, written, parsed, variables.containsKey(key))
+                    .forEach(phrase -> findings.warn(key + " " + phrase));
         }
         if (parsed instanceof Path && written.toString().chars().anyMatch(Character::isISOControl)) {
             findings.warn(

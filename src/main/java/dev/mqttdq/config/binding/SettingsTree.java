@@ -32,6 +32,7 @@ public final class SettingsTree {
             java.util.regex.Pattern.compile("(?is)((?:[\\w.-]*\\.)??(?:password|secret))(?!\\.file$)[^\\w-].*");
 
     private final ValidationReport findings;
+    private final Hints hints;
     private final Map<?, ?> root;
 
     /** The keys that lead to the current value, as they are written. */
@@ -40,17 +41,23 @@ public final class SettingsTree {
     /** The position that first set each setting. */
     private final Map<String, List<String>> firstPositions = new HashMap<>();
 
-    private SettingsTree(Map<?, ?> root, ValidationReport findings) {
+    private SettingsTree(Map<?, ?> root, ValidationReport findings, Hints hints) {
+        this.hints = hints;
         this.root = root;
         this.findings = findings;
     }
 
-    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, ValidationReport findings) {
+    /** The known settings of a tree whose problems are reported elsewhere. */
+    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree) {
+        return of(settings, tree, new ValidationReport(), Hints.NONE);
+    }
+
+    public static Map<String, Object> of(Settings<?> settings, Map<?, ?> tree, ValidationReport findings, Hints hints) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (tree instanceof ParsedFile file) {
             file.report(findings);
         }
-        new SettingsTree(tree, findings).add(settings, "", tree, values, "");
+        new SettingsTree(tree, findings, hints).add(settings, "", tree, values, "");
         return values;
     }
 
@@ -159,7 +166,7 @@ public final class SettingsTree {
             findings.refuse(dotted(path, secret.group(1)), "must be one text value; put it in quotes");
         } else if (!settings.isGroup(name)) {
             // Do not show the value: the key may be a mistyped password key.
-            findings.refuse(dotted(path, name), DisplayKeys.shorten(settings.unknown(name, value)));
+            findings.refuse(dotted(path, name), DisplayKeys.shorten(hints.unknownKey(settings, name, value)));
         } else if (!isEmpty(value)) {
             String main = Stream.of(
                             ".enable",

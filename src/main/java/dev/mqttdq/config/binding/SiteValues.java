@@ -27,12 +27,12 @@ public record SiteValues(String node, Supplier<String> siteId, UnaryOperator<Str
     private static final Set<SettingType.Kind> TEXTUAL =
             Set.of(SettingType.Kind.TEXT, SettingType.Kind.TEXTS, SettingType.Kind.LIST);
 
-    static boolean appliesTo(Setting setting) {
+    public static boolean appliesTo(Setting setting) {
         return TEXTUAL.contains(Objects.requireNonNull(setting.type()).kind())
                 && (isTopic(setting) || IDENTITY.matcher(setting.key()).matches());
     }
 
-    static boolean isTopic(Setting setting) {
+    public static boolean isTopic(Setting setting) {
         return TOPIC.matcher(setting.key()).matches();
     }
 

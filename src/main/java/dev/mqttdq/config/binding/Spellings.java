@@ -23,7 +23,7 @@ public final class Spellings {
     private static final Pattern URL = Pattern.compile("(?i)(" + String.join("|", SCHEMES) + ")://([^/@]+)(/.*)?");
 
     /** What a broker's {@code server} must be, as a phrase that follows the key. */
-    static final String SERVER_FORMS =
+    public static final String SERVER_FORMS =
             "must be host:port, or a URL that starts with one of " + String.join("://, ", SCHEMES) + "://";
 
     private Spellings() {}

@@ -117,7 +117,7 @@ public final class ValidationReport {
     }
 
     /** @param plausible the known keys that may be suggested */
-    static String unknown(String key, Collection<String> plausible, Collection<String> known) {
+    public static String unknown(String key, Collection<String> plausible, Collection<String> known) {
         if (key.matches("mqtt[-_]?dq(\\..*)?")) {
             return "unknown key; remove the mqtt-dq level, which only Spring properties have";
         }

@@ -6,6 +6,7 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.RegularFile;
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -295,7 +296,7 @@ public final class ConfigurationWriter {
         }
         service.versions().rejectIfTruncated(tree);
         ValidationReport findings = new ValidationReport();
-        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings);
+        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings, Guesses.HINTS);
         if (mode == Mode.REPLACE) {
             // Reports unknown keys together with all other problems. A section to merge need not be valid alone.
             loader.load(tree);
@@ -358,7 +359,7 @@ public final class ConfigurationWriter {
     }
 
     private static Map<String, Object> settingsOf(Map<String, Object> tree) {
-        return SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport());
+        return SettingsTree.of(Settings.OF_FILE, tree);
     }
 
     private String fileText() {

@@ -1,6 +1,7 @@
 package dev.mqttdq.config.edit;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -42,7 +43,7 @@ final class PresentValues {
 
     /** @param written the parsed file from which the active configuration was loaded */
     PresentValues(Map<String, Object> written, Configuration inForce) {
-        file = SettingsTree.of(Settings.OF_FILE, written, new ValidationReport());
+        file = SettingsTree.of(Settings.OF_FILE, written);
         hasListenerSection = written.keySet().stream().map(Settings::section).anyMatch(BrokerSettings.LISTENER::equals);
         this.inForce = inForce;
     }
@@ -53,9 +54,9 @@ final class PresentValues {
      * @throws InvalidConfigurationException if a value is masked but has no existing secret
      */
     Map<String, Object> complete(Map<String, Object> submitted, ConfigurationWriter.Mode mode) {
-        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, submitted, findings);
+        Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, submitted, findings, Guesses.HINTS);
         Map<String, Object> shown = EffectiveConfiguration.all(inForce, Map.of());
-        complete(given, file, SettingsTree.of(Settings.ALL, shown, findings), "", false);
+        complete(given, file, SettingsTree.of(Settings.ALL, shown, findings, Guesses.HINTS), "", false);
         findings.throwIfAny();
 
         Set<String> replaced =
@@ -97,14 +98,14 @@ final class PresentValues {
     Patched patch(Map<String, Object> submitted) {
         Map<String, Object> patch = hasListenerSection ? sparingListener(submitted) : submitted;
         Map<String, Object> shown =
-                SettingsTree.of(Settings.ALL, EffectiveConfiguration.all(inForce, Map.of()), findings);
+                SettingsTree.of(Settings.ALL, EffectiveConfiguration.all(inForce, Map.of()), findings, Guesses.HINTS);
         MergePatch.applyRemovals(patch, shown);
         Map<String, Object> rest = MergePatch.applyRemovals(patch, file);
-        Map<String, Object> restored = SettingsTree.of(Settings.OF_FILE, rest, findings);
+        Map<String, Object> restored = SettingsTree.of(Settings.OF_FILE, rest, findings, Guesses.HINTS);
         complete(restored, file, shown, "", false);
         findings.throwIfAny();
         return new Patched(
-                SettingsTree.merged(shown, SettingsTree.of(Settings.OF_FILE, rest, findings)),
+                SettingsTree.merged(shown, SettingsTree.of(Settings.OF_FILE, rest, findings, Guesses.HINTS)),
                 SettingsTree.merged(file, restored));
     }
 
@@ -116,7 +117,7 @@ final class PresentValues {
     Map<String, Object> withoutUntouched(Map<String, Object> given, Map<String, Object> wanted) {
         Map<String, Object> response = EffectiveConfiguration.of(inForce);
         response.put("local", EffectiveConfiguration.local(inForce));
-        Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response, new ValidationReport());
+        Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response);
         // Setting one of these has an effect even if its value stays.
         shown.keySet().removeAll(inForce.implied());
         return TreeChanges.withoutUntouched(file, shown, given, wanted);

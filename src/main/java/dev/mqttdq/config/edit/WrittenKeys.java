@@ -6,7 +6,6 @@ import static dev.mqttdq.config.settings.BrokerSettings.LISTENER;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
-import dev.mqttdq.config.binding.ValidationReport;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +25,7 @@ public final class WrittenKeys {
 
     private WrittenKeys(Settings<?> settings, Map<String, Object> written, Map<String, Object> wanted) {
         this.settings = settings;
-        present = SettingsTree.of(settings, written, new ValidationReport());
+        present = SettingsTree.of(settings, written);
         remaining = new LinkedHashMap<>(wanted);
     }
 

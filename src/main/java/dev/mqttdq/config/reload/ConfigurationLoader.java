@@ -3,6 +3,7 @@ package dev.mqttdq.config.reload;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.advice.FilterMistakes;
 import dev.mqttdq.config.advice.LikelyMistakes;
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -225,12 +226,13 @@ public final class ConfigurationLoader {
     }
 
     private Configuration load(Map<String, Object> tree, MutablePropertySources sources, ValidationReport findings) {
-        Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings);
+        Map<String, Object> ofFile = SettingsTree.of(Settings.OF_FILE, tree, findings, Guesses.HINTS);
         configMaps.check(sources);
         ServiceProperties.validate(sources, findings);
         Map<String, Object> all = new SpringSettings(sources).over(ofFile, findings);
         SettingsReader reader = new SettingsReader(
                 findings,
+                Guesses.HINTS,
                 variables,
                 variables::current,
                 dataDir,

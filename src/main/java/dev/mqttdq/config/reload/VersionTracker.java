@@ -8,7 +8,6 @@ import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.advice.RenameMistakes;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
-import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.reload.ConfigurationSource.Version;
 import java.time.Instant;
 import java.util.List;
@@ -134,9 +133,7 @@ public final class VersionTracker {
      *     or a stalled copy must not stop bridges
      */
     public void rejectIfTruncated(Map<String, Object> next) {
-        if (next.isEmpty()
-                && !SettingsTree.of(Settings.OF_FILE, activeFile, new ValidationReport())
-                        .isEmpty()) {
+        if (next.isEmpty() && !SettingsTree.of(Settings.OF_FILE, activeFile).isEmpty()) {
             throw new InvalidConfigurationException(List.of(new Problem(
                     "bridges", null, "is missing and the file is empty; write 'bridges {}' to remove all bridges")));
         }
@@ -165,8 +162,8 @@ public final class VersionTracker {
     private List<String> waitingEdits() {
         try {
             return TreeChanges.edits(
-                    SettingsTree.of(Settings.OF_FILE, activeFile, new ValidationReport()),
-                    SettingsTree.of(Settings.OF_FILE, source.newest().tree(), new ValidationReport()));
+                    SettingsTree.of(Settings.OF_FILE, activeFile),
+                    SettingsTree.of(Settings.OF_FILE, source.newest().tree()));
         } catch (InvalidConfigurationException e) {
             // The file cannot be parsed, which the rejection reports.
             return List.of();

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -172,7 +173,8 @@ public final class EnvironmentNames {
             return nearest(lengthened.get(0));
         }
         Settings<?> section = Objects.requireNonNull(sections.get(prefix));
-        String advice = section.unknown(asKey(section, words.substring(prefix.length())), value)
+        String advice = Guesses.HINTS
+                .unknownKey(section, asKey(section, words.substring(prefix.length())), value)
                 .replaceFirst("^unknown key( here)?[;,] ", "");
         // Only this class knows the names of bridges and remotes, and the variables that are read elsewhere.
         boolean isSimilar = advice.startsWith("the nearest");

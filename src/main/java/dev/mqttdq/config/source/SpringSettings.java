@@ -1,5 +1,6 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.binding.ValidationReport;
@@ -55,14 +56,15 @@ public final class SpringSettings {
     /** Merges all property sources over settings of lower precedence. */
     public Map<String, Object> over(Map<String, Object> lowest, ValidationReport findings) {
         List<Map<String, Object>> layers = sources.stream()
-                .map(source -> SettingsTree.of(Settings.ALL, read(source, findings), findings))
+                .map(source -> SettingsTree.of(Settings.ALL, read(source, findings), findings, Guesses.HINTS))
                 .toList();
         EnvironmentNames names = new EnvironmentNames(layers.stream().reduce(lowest, SettingsTree::merged));
         Map<String, Object> merged = lowest;
         for (int i = 0; i < layers.size(); i++) {
             merged = SettingsTree.merged(merged, layers.get(i));
             if (sources.get(i) instanceof SystemEnvironmentPropertySource variables) {
-                merged = SettingsTree.merged(merged, SettingsTree.of(Settings.ALL, names.read(variables), findings));
+                merged = SettingsTree.merged(
+                        merged, SettingsTree.of(Settings.ALL, names.read(variables), findings, Guesses.HINTS));
                 List<String> all = List.of(variables.getPropertyNames());
                 names.check(all, variables::getProperty, findings);
                 new EnvironmentNames(layers.stream().reduce(merged, SettingsTree::merged))

@@ -1,6 +1,7 @@
 package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsReader;
@@ -52,13 +53,14 @@ public final class MessageQueueReader {
         if (!findings.concern(NAME) && !MessageQueueSettings.NAME.matcher(name).matches()) {
             findings.refuse(NAME, name, MessageQueueSettings.NAME_RULE);
         }
-        return read(name, queue(tree, findings), new SettingsReader(findings, configured), findings);
+        return read(name, queue(tree, findings), new SettingsReader(findings, Guesses.HINTS, configured), findings);
     }
 
     /** Reads the output of {@link EffectiveConfiguration#queue}, and accepts any queue name. */
     public static MessageQueueSettings stored(Map<String, ?> tree) {
         ValidationReport findings = new ValidationReport();
-        return read(nameIn(tree, findings), queue(tree, findings), new SettingsReader(findings), findings);
+        return read(
+                nameIn(tree, findings), queue(tree, findings), new SettingsReader(findings, Guesses.HINTS), findings);
     }
 
     /** Replaces the settings of a queue: omitted ones get their defaults, except those in {@link #LASTING}. */
@@ -93,7 +95,7 @@ public final class MessageQueueReader {
                             && isDefault(entry.getKey(), entry.getValue()));
         }
         values.putAll(queue(tree, findings));
-        return read(present.name(), values, new SettingsReader(findings, configured), findings);
+        return read(present.name(), values, new SettingsReader(findings, Guesses.HINTS, configured), findings);
     }
 
     /** The keys that are set to null, which selects their default as in a JSON Merge Patch. */
@@ -138,7 +140,7 @@ public final class MessageQueueReader {
     }
 
     private static List<String> warnings(Settings<?> settings, Map<String, Object> values, ValidationReport findings) {
-        new SettingsReader(findings).read(settings, values, "", Map.of(NAME, ""));
+        new SettingsReader(findings, Guesses.HINTS).read(settings, values, "", Map.of(NAME, ""));
         values.forEach((key, value) -> {
             if (SitePlaceholders.occurIn(value.toString())
                     || VariableReference.nameIn(value.toString()).isPresent()) {
@@ -167,7 +169,7 @@ public final class MessageQueueReader {
             }
         }
         merged.putAll(values);
-        Options options = new SettingsReader(findings, configured).read(OPTIONS, merged, "", Map.of());
+        Options options = new SettingsReader(findings, Guesses.HINTS, configured).read(OPTIONS, merged, "", Map.of());
         ConfigurationRules.check(options.autoCreate(), "auto_create", findings);
         findings.throwIfAny();
         return options;
@@ -189,7 +191,7 @@ public final class MessageQueueReader {
             Settings<?> settings, Map<String, ?> tree, List<String> beside, ValidationReport findings) {
         Map<String, Object> own = new LinkedHashMap<>(tree);
         own.keySet().removeAll(beside);
-        return SettingsTree.of(settings, own, findings);
+        return SettingsTree.of(settings, own, findings, Guesses.HINTS);
     }
 
     private static MessageQueueSettings read(

@@ -6,6 +6,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.advice.hints.Guesses;
 import dev.mqttdq.config.binding.SettingType.Kind;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
@@ -31,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EverySettingTest {
 
     private static final String DELETING =
-            ".*(max_age|keep_delivered|retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)";
+            ".*(max_age|deadline|keep_delivered|retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)";
 
     /** @param key the full key, with the item names of {@link #sources} */
     private record Place(String key, Setting setting) {
@@ -129,8 +130,11 @@ class EverySettingTest {
 
     @Test
     void minutesThatLookLikeMonthsAreQuestioned() {
-        assertFinding(
-                place -> place.is(Duration.class) && place.setting.type().accepts("3m"), "3M", "3 minutes, not months");
+        // A deadline needs a remote source, so DeadlineRulesTest asks it.
+        Predicate<Place> takesMinutes =
+                place -> place.is(Duration.class) && place.setting.type().accepts("3m");
+
+        assertFinding(takesMinutes.and(place -> !place.key.endsWith(".deadline")), "3M", "3 minutes, not months");
     }
 
     @Test
@@ -188,9 +192,7 @@ class EverySettingTest {
                 .allSatisfy(place -> assertThat(place.findings("${CLOUD_X}"))
                         .anyMatch(text -> text.contains(remedyForAPlaceholder(place))));
         // A second setting is missing for these, so the rule is asked directly.
-        assertThat(places(standsAlone.negate()))
-                .allMatch(place ->
-                        StrayPlaceholders.in(place.setting, "${CLOUD_X}", false).isPresent());
+        assertThat(places(standsAlone.negate())).allMatch(place -> hasStrayPlaceholder(place, "${CLOUD_X}"));
     }
 
     @ParameterizedTest
@@ -217,14 +219,19 @@ class EverySettingTest {
                 .noneMatch(text -> text.matches("(?is).*hunter2.*"));
     }
 
+    private static boolean hasStrayPlaceholder(Place place, String value) {
+        return Guesses.HINTS
+                .oddValue(place.setting, value, value, false)
+                .anyMatch(text -> text.contains("not replaced"));
+    }
+
     @Test
     void aSecretFileMayBeNamedLikeItsVariable() {
         assertThat(places(place -> place.is(Path.class))).allSatisfy(place -> {
-            assertThat(StrayPlaceholders.in(place.setting, "/secrets/EMQXDQ_CLOUD_PASSWORD", false))
-                    .isEmpty();
+            assertThat(hasStrayPlaceholder(place, "/secrets/EMQXDQ_CLOUD_PASSWORD"))
+                    .isFalse();
             assertThat(List.of("EMQXDQ_FILE", "EMQXDQ_DIR/ca.pem", "/secrets/$EMQXDQ_FILE"))
-                    .allMatch(path ->
-                            StrayPlaceholders.in(place.setting, path, false).isPresent());
+                    .allMatch(path -> hasStrayPlaceholder(place, path));
         });
     }
 
@@ -360,7 +367,7 @@ class EverySettingTest {
                     if (section.byKey().containsKey(group + name) || section.isGroup(group + name)) {
                         return;
                     }
-                    String advice = section.unknown(group + name, value);
+                    String advice = Guesses.HINTS.unknownKey(section, group + name, value);
                     Matcher first = quoted.matcher(advice);
                     String key = first.find()
                             ? first.group(1)

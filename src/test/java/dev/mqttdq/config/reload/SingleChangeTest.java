@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
-import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.edit.ConfigurationWriter;
 import dev.mqttdq.config.edit.ConfigurationWriter.Mode;
 import dev.mqttdq.config.source.ConfigFileFormats;
@@ -114,7 +113,7 @@ class SingleChangeTest {
     }
 
     private static Map<String, Object> settings(Map<String, Object> tree) {
-        return SettingsTree.of(Settings.OF_FILE, tree, new ValidationReport());
+        return SettingsTree.of(Settings.OF_FILE, tree);
     }
 
     /** Mixes blocks and dotted keys, both places of the listener, and snake and kebab case. */

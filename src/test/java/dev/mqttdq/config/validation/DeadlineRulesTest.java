@@ -55,6 +55,11 @@ class DeadlineRulesTest {
     }
 
     @Test
+    void minutesThatLookLikeMonthsAreQuestioned() {
+        assertThat(load("bridges.c.deadline = 3M").notices().toString()).contains("3 minutes, not months");
+    }
+
+    @Test
     void aClusterIsRefused() {
         assertThatThrownBy(() -> sources("")
                         .property("mqtt-dq.cluster.enabled", "true")

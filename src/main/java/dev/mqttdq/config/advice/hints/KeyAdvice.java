@@ -1,6 +1,10 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.Settings;
+import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.message.NearestName;

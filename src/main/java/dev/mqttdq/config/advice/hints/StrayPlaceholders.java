@@ -1,5 +1,8 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.SiteValues;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.value.ClientPlaceholders;

@@ -1,5 +1,8 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.Spellings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import java.util.List;
@@ -64,9 +67,7 @@ final class RefusalCause {
             String queue = fromVariable ? "<name>" : shared.group(1);
             return "must name a queue as $queue/" + queue + ", which also covers its $share/ subscriptions";
         }
-        // A URL in a variable is not expanded, so there the parser's message is right.
         if (setting.key().matches("(local\\.)?server")
-                && !fromVariable
                 && URL.matcher(value.toString()).matches()) {
             return Spellings.SERVER_FORMS;
         }
@@ -144,14 +145,5 @@ final class RefusalCause {
     private static boolean repairs(SettingType type, String text, Pattern fault) {
         String repaired = fault.matcher(text).replaceAll("");
         return !repaired.equals(text) && type.accepts(repaired);
-    }
-
-    /** The likely cause of a missing required value, as the end of a message; empty if there is none. */
-    static String hintForMissing(String key) {
-        if (key.matches(".*\\.(filter_topic|topic_filter)")) {
-            // A bare # leaves the key without a value in YAML.
-            return "; put a # in quotes, or it starts a comment";
-        }
-        return key.endsWith(".remote") ? "; name one of the remotes, or write remote = local for the local broker" : "";
     }
 }

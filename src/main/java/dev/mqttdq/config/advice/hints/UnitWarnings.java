@@ -1,5 +1,7 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.value.TimeSyntax;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -7,9 +9,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.springframework.format.annotation.DurationFormat.Style;
-import org.springframework.format.annotation.DurationFormat.Unit;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
 /**
@@ -27,10 +27,6 @@ final class UnitWarnings {
     /** A number with a word, or an ISO 8601 duration. */
     private static final Pattern WITH_UNIT = Pattern.compile("[Pp]?[Tt]?\\d[\\d.]{0,20} ?\\p{L}[\\p{L}\\d ]{0,40}");
 
-    /** The settings by which messages are deleted. */
-    private static final Pattern DELETING = Pattern.compile(
-            "(.*\\.)?(max_age|deadline|keep_delivered|data_retention_period|max_total_bytes|dead_letter_bytes|max_message_bytes|max_packet_size)");
-
     private static final long MINUTE_MILLIS = 60_000;
     private static final long DAY_SECONDS = 86_400;
 
@@ -38,31 +34,6 @@ final class UnitWarnings {
     private static final int FAR_OFF = 100;
 
     private UnitWarnings() {}
-
-    /** Whether the setting deletes messages, and this value of it is a number without a unit. */
-    static boolean lacksUnit(Setting setting, Object written) {
-        return written.toString().strip().matches("0*[1-9]\\d*")
-                && DELETING.matcher(setting.key()).matches();
-    }
-
-    /** The requirement that such a value does not meet. */
-    static String unitRequirement(Setting setting) {
-        String examples = isDuration(setting) ? "30s, 12h or 7d" : "500KB, 64MB or 2GB";
-        return "must have a unit, as in " + examples + ", because it deletes messages";
-    }
-
-    /** Such a value with its unit. */
-    static String withUnit(Object value) {
-        if (!(value instanceof Duration duration)) {
-            return value + "B";
-        }
-        long millis = duration.toMillis();
-        return Stream.of(Unit.DAYS, Unit.HOURS, Unit.SECONDS)
-                .filter(unit -> millis % unit.asChronoUnit().getDuration().toMillis() == 0)
-                .findFirst()
-                .orElse(Unit.MILLIS)
-                .print(duration);
-    }
 
     private static boolean isDuration(Setting setting) {
         return setting.component().getType() == Duration.class;

@@ -1,5 +1,7 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
+import dev.mqttdq.config.binding.Setting;
+import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import java.util.Objects;
 import java.util.Optional;

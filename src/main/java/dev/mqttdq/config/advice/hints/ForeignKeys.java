@@ -1,4 +1,4 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BatchSettings;

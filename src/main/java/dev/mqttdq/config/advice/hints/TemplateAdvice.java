@@ -1,4 +1,4 @@
-package dev.mqttdq.config.binding;
+package dev.mqttdq.config.advice.hints;
 
 import java.util.Optional;
 import java.util.regex.MatchResult;
