@@ -186,7 +186,8 @@ accounts:
 
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Volume size. To calculate it, see docs/operations/disk.md#sizing. To change it, see
+  # Volume size. It is no limit on k3s, kind or hostPath, where a backlog can fill three quarters of the node's disk.
+  # To calculate it, see docs/operations/disk.md#sizing. To change it, see
   # docs/install/kubernetes-recipes.md#resize-the-volumes
   size: 10Gi
   # Defaults to the cluster's default StorageClass.
