@@ -13,9 +13,12 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -36,6 +39,11 @@ import tools.jackson.databind.json.JsonMapper;
 final class ExportReader {
 
     private static final long MAX_EXPIRY_SECONDS = 0xFFFF_FFFFL;
+    private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder()
+            .parseCaseInsensitive()
+            .append(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
+            .appendPattern("[XXX][XX]")
+            .toFormatter(Locale.ROOT);
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
     /** JSON writes a control character in six bytes. */
@@ -206,9 +214,9 @@ final class ExportReader {
     }
 
     private long time(JsonNode object) throws InvalidLineException {
-        String problem = "time must be a time from 1970 on, such as 2026-01-15T10:00:00Z";
+        String problem = "time must be a date and time with a zone, from 1970 on, such as 2026-01-15T10:00:00Z";
         try {
-            Instant time = Instant.parse(object.path("time").stringValue(""));
+            Instant time = TIME.parse(object.path("time").stringValue("").replace(' ', 'T'), Instant::from);
             if (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST)) {
                 throw invalid(problem);
             }
@@ -258,7 +266,8 @@ final class ExportReader {
     private long number(JsonNode object, String field, long max) throws InvalidLineException {
         long value = object.path(field).longValue(-1);
         if (value < 0 || value > max) {
-            throw invalid(field + " must be a number from 0 to " + max);
+            throw invalid(field + " must be a number from 0 to " + max
+                    + (object.path(field).isString() ? ", without quotes" : ""));
         }
         return value;
     }

@@ -196,7 +196,9 @@ final class ImportMessagesCommand implements Callable<Integer> {
         } catch (IOException e) {
             long line = parts == null ? 1 : parts.line();
             throw new CommandFailure(
-                    ExitCode.INVALID, "Cannot read " + file + " at line " + line + ": " + ExportFile.cause(e) + ".", e);
+                    ExitCode.INVALID,
+                    "Cannot read " + file + " at or after line " + line + ": " + ExportFile.cause(e) + ".",
+                    e);
         }
     }
 }

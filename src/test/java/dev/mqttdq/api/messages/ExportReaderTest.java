@@ -148,6 +148,14 @@ class ExportReaderTest {
                 .hasMessageStartingWith("Line 1: the message exceeds");
     }
 
+    @ParameterizedTest
+    @CsvSource({"2026-01-15 10:12:00.123Z", "2026-01-15T11:12:00.123+0100", "2026-01-15T11:12:00.123+01:00"})
+    void readsATimeAsOtherToolsWriteIt(String time) throws Exception {
+        assertThat(read(LINE.replace("2026-01-15T10:12:00.123Z", time).getBytes(UTF_8)))
+                .map(ApplicationMessage::arrivedAtMillis)
+                .containsExactly(1_768_471_920_123L);
+    }
+
     @Test
     void namesWindows1252() {
         assertThatThrownBy(() -> read(LINE.replace("21.5", "21°C").getBytes(Charset.forName("windows-1252"))))
