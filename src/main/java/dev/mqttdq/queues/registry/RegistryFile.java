@@ -1,6 +1,7 @@
 package dev.mqttdq.queues.registry;
 
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -313,7 +314,7 @@ final class RegistryFile {
         boolean hasFormerNames = queues.stream().anyMatch(QueueDefinition::hasNameHistory);
         tree.put("version", hasFormerNames ? VERSION : VERSION_WITHOUT_FORMER_NAMES);
         if (options != null) {
-            tree.put("options", PortableSettings.of(options));
+            tree.put("options", EffectiveConfiguration.options(options));
         }
         tree.put("queues", queues.stream().map(RegistryFile::entry).toList());
         return (JSON.writeValueAsString(tree) + "\n").getBytes(StandardCharsets.UTF_8);
@@ -341,7 +342,7 @@ final class RegistryFile {
         if (queue.hasNameHistory()) {
             fields.put(FORMER_NAMES, queue.formerNames());
         }
-        fields.putAll(PortableSettings.of(queue.settings()));
+        fields.putAll(EffectiveConfiguration.queue(queue.settings(), Map.of()));
         return fields;
     }
 }
