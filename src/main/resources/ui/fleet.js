@@ -13,7 +13,7 @@ import {inPlainTerms} from './wording.js';
 /**
  * @typedef {{name: string, status: Status, last_contact: ?string, version: ?string, waiting: ?number, oldest_age_ms: ?number,
  *     drop: ?number, dead_letters: ?number, config_hash: ?string, free_bytes: ?number, certificate_expiry: ?string, reason: ?string,
- *     low_disk: boolean, bridges: Bridge[]}} Site
+ *     low_disk: boolean, link_bytes: ?number, bridges: Bridge[]}} Site
  */
 /**
  * @typedef {{time: string, problem: ?string, counts: Record<Status, number>, skipped: Record<string, number>, last_skipped: ?string,
@@ -33,8 +33,8 @@ const GLYPHS = {offline: 'error', stale: 'starting', degraded: 'partial', behind
 /** Each column's label, and the order that a first click selects. */
 const COLUMNS = [
   ['Site', 'name'], ['Last contact', 'last_contact'], ['Backlog', '-waiting'], ['Oldest', '-oldest_age_ms'], ['Dropped', '-drop'],
-  ['Dead letters', '-dead_letters'], ['Free disk', 'free_bytes'], ['Certificate', 'certificate_expiry'], ['Config', 'config_hash'],
-  ['Version', 'version'],
+  ['Dead letters', '-dead_letters'], ['Free disk', 'free_bytes'], ['This month', '-link_bytes'], ['Certificate', 'certificate_expiry'],
+  ['Config', 'config_hash'], ['Version', 'version'],
 ];
 
 const reversed = (/** @type {string} */ sort) => sort.startsWith('-') ? sort.slice(1) : `-${sort}`;
@@ -218,6 +218,7 @@ function SiteRow({site, now, retire}) {
           <${Cell} label="Dropped" value=${Boolean(drop) && count(drop)} />
           <${Cell} label="Dead letters" value=${Boolean(dead) && count(dead)} tone="dead" />
           <${Cell} label="Free disk" value=${free !== null && bytes(free)} tone=${site.low_disk ? 'scarce' : ''} />
+          <${Cell} label="This month" value=${Number.isFinite(site.link_bytes) && bytes(site.link_bytes)} />
           <${Cell} label="Certificate" value=${validFor !== null && (validFor <= 0 ? 'expired' : site.certificate_expiry?.slice(0, 10))}
                    tone=${validFor !== null && validFor < CERTIFICATE_WARNING ? 'scarce' : ''} />
           <${Cell} label="Config" value=${site.config_hash} tone="version" />

@@ -9,6 +9,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
+import dev.mqttdq.lifecycle.MonthlyTraffic;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -66,6 +67,11 @@ class BridgeConfiguration {
                 network.platform().newThreads("bridge-cleanup"),
                 systemClock);
         return new BridgeManager(configurations, context, Times.DEFAULT);
+    }
+
+    @Bean
+    MonthlyTraffic monthlyTraffic(BridgeManager bridges) {
+        return bridges.traffic();
     }
 
     @Bean

@@ -15,6 +15,7 @@ import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
+import dev.mqttdq.lifecycle.MonthlyTraffic;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ConnectDelay;
@@ -37,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -61,6 +63,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final OpenOrphans openOrphans;
     private final OrphanCopies copies;
     private final TopicMoves moves;
+    private final MonthlyTraffic traffic;
 
     /** Of the reserved candidate. Belongs to the configuration's thread. */
     private List<String> editWarnings = List.of();
@@ -81,6 +84,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         this.context = context;
         openOrphans = new OpenOrphans(context, this::reconcileSoon);
         copies = new OrphanCopies(context);
+        traffic = new MonthlyTraffic(
+                context.network().meters(), context.engine().catalog(), context.systemClock(), context.nanoTime());
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
@@ -324,18 +329,25 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public List<BridgeSnapshot> bridges() {
-        return all().values().stream()
-                .filter(ManagedBridge::isReportedHere)
-                .map(ManagedBridge::snapshot)
-                .toList();
+        return snapshots(ManagedBridge::isReportedHere);
     }
 
     @Override
     public List<BridgeSnapshot> allExcept(Set<String> reported) {
+        return snapshots(bridge -> !reported.contains(bridge.name()));
+    }
+
+    private List<BridgeSnapshot> snapshots(Predicate<ManagedBridge> which) {
+        Map<String, Long> thisMonth = traffic.thisMonth();
+        Map<String, Long> lastMonth = traffic.lastMonth();
         return all().values().stream()
-                .filter(bridge -> !reported.contains(bridge.name()))
-                .map(ManagedBridge::snapshot)
+                .filter(which)
+                .map(bridge -> bridge.snapshot().withTraffic(thisMonth, lastMonth))
                 .toList();
+    }
+
+    MonthlyTraffic traffic() {
+        return traffic;
     }
 
     @Override
@@ -412,6 +424,12 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     @Override
     public List<OrphanQueue> orphans() {
         return context.engine().bridgeLogs().orphans(inUse());
+    }
+
+    /** Reads no volume, because one that hangs must not delay a change of the configuration. */
+    @Override
+    public boolean hasOrphan(String name) {
+        return context.engine().bridgeLogs().names().contains(name);
     }
 
     private List<LogId> inUse() {

@@ -118,6 +118,7 @@ final class FleetCommand implements Callable<Integer> {
                         "DEAD",
                         "CONFIG",
                         "FREE",
+                        "LINK",
                         "CERT-EXPIRY",
                         "REASON"),
                 fleet.sites().stream().map(site -> row(site, fleet.time())));
@@ -134,11 +135,14 @@ final class FleetCommand implements Callable<Integer> {
                 cell(site.drop()),
                 cell(site.deadLetters()),
                 cell(site.configHash()),
-                site.freeBytes() == null
-                        ? Formats.NONE
-                        : Formats.bytes(site.freeBytes().doubleValue()),
+                bytes(site.freeBytes()),
+                bytes(site.linkBytes()),
                 cell(site.certificateExpiry()).replaceFirst("T.*", ""),
                 site.reason());
+    }
+
+    private static String bytes(@Nullable Long count) {
+        return count == null ? Formats.NONE : Formats.bytes(count.doubleValue());
     }
 
     private static String cell(@Nullable Object value) {

@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -134,9 +135,30 @@ final class StatusCommand implements Callable<Integer> {
                     List.of("BATCHED", "SENT", "RECEIVED", "MESSAGES", "BYTES-BEFORE", "BYTES-AFTER", "GAPS"),
                     batched.stream().map(StatusCommand::batchRow));
         }
+        printLinks(bridges);
         if (!queues.isEmpty()) {
             terminal.out().println();
             QueuesCommand.table(queues, terminal);
+        }
+    }
+
+    private void printLinks(List<BridgeSummary> bridges) {
+        Map<String, Long> thisMonth = new TreeMap<>();
+        Map<String, Long> lastMonth = new TreeMap<>();
+        for (BridgeSummary bridge : bridges) {
+            thisMonth.putAll(bridge.linkBytes());
+            lastMonth.putAll(bridge.linkBytesLastMonth());
+        }
+        lastMonth.keySet().forEach(remote -> thisMonth.putIfAbsent(remote, 0L));
+        if (!thisMonth.isEmpty()) {
+            terminal.out().println();
+            terminal.table(
+                    List.of("LINK", "THIS-MONTH", "LAST-MONTH"),
+                    thisMonth.entrySet().stream()
+                            .map(link -> List.of(
+                                    link.getKey(),
+                                    Formats.bytes(link.getValue().doubleValue()),
+                                    Formats.bytes(lastMonth.getOrDefault(link.getKey(), 0L).doubleValue()))));
         }
     }
 

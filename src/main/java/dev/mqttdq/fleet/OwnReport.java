@@ -4,7 +4,9 @@ import dev.mqttdq.bridge.notify.InstanceReport;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.lifecycle.MonthlyTraffic;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
@@ -39,6 +41,7 @@ final class OwnReport implements InstanceReport {
     private final Supplier<Optional<Instant>> certificateExpiry;
     private final Supplier<Optional<String>> certificateProblem;
     private final BooleanSupplier refusesClients;
+    private final MonthlyTraffic traffic;
 
     @Autowired
     OwnReport(
@@ -47,6 +50,7 @@ final class OwnReport implements InstanceReport {
             MessageQueues queues,
             Certificates certificates,
             Flows flows,
+            MonthlyTraffic traffic,
             LongSupplier nanoTime) {
         this(
                 configurations,
@@ -54,7 +58,8 @@ final class OwnReport implements InstanceReport {
                 queues,
                 certificates::earliest,
                 certificates::problem,
-                () -> flows.listenerSources().bridgesMayMissMessages(nanoTime.getAsLong()));
+                () -> flows.listenerSources().bridgesMayMissMessages(nanoTime.getAsLong()),
+                traffic);
     }
 
     OwnReport(
@@ -63,7 +68,9 @@ final class OwnReport implements InstanceReport {
             MessageQueues queues,
             Supplier<Optional<Instant>> certificateExpiry,
             Supplier<Optional<String>> certificateProblem,
-            BooleanSupplier refusesClients) {
+            BooleanSupplier refusesClients,
+            MonthlyTraffic traffic) {
+        this.traffic = traffic;
         this.refusesClients = refusesClients;
         this.certificateProblem = certificateProblem;
         this.configurations = configurations;
@@ -101,13 +108,26 @@ final class OwnReport implements InstanceReport {
         fields.put("config_hash", hash(active));
         freeBytes(active).ifPresent(bytes -> fields.put("free_bytes", bytes));
         certificateExpiry.get().map(Instant::toString).ifPresent(expiry -> fields.put("certificate_expiry", expiry));
-        List<QueueView> all = queues.queues();
-        if (!all.isEmpty()) {
+        List<QueueView> backlogs = queues.queues().stream()
+                .filter(queue -> !queue.definition().settings().holdsOutcomes())
+                .toList();
+        if (!backlogs.isEmpty()) {
             fields.put(
                     "queue_waiting",
-                    all.stream().mapToLong(queue -> queue.stats().messages()).sum());
+                    backlogs.stream().mapToLong(queue -> queue.stats().messages()).sum());
         }
+        backlogs.stream()
+                .filter(queue -> shouldKeepUp(queue.definition().settings()))
+                .mapToLong(queue -> queue.stats().oldestAgeMs())
+                .max()
+                .ifPresent(millis -> fields.put("queue_oldest_age_ms", millis));
+        fields.put("link_bytes", traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
         return fields;
+    }
+
+    /** A command may wait for a sleeping device, and a last value for its first reader. */
+    private static boolean shouldKeepUp(MessageQueueSettings queue) {
+        return queue.expectsConsumers() && !queue.lastValue();
     }
 
     /** Hashes the masked form, which reveals no secret and omits what differs between sites with one file. */

@@ -16,7 +16,6 @@ import tools.jackson.databind.annotation.JsonNaming;
  * A site's report of its bridges. Its texts are untrusted, and bounded in length.
  *
  * @param time by the site's clock
- * @param instance {@link Instance#UNKNOWN} from release 0.4.0
  */
 public record Report(Instant time, String version, List<Bridge> bridges, Instance instance) {
 
@@ -47,6 +46,8 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
      * @param freeBytes on its fullest volume
      * @param certificateExpiry the earliest of its certificates
      * @param queueWaiting the backlog of its message queues
+     * @param queueOldestAgeMs of the queues whose messages should not wait
+     * @param linkBytes what the links to all its remotes have carried this month
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Instance(
@@ -55,7 +56,20 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
             @Nullable String configHash,
             @Nullable Long freeBytes,
             @Nullable Instant certificateExpiry,
-            @Nullable Long queueWaiting) {
+            @Nullable Long queueWaiting,
+            @Nullable Long queueOldestAgeMs,
+            @Nullable Long linkBytes) {
+
+        /** As a release before 0.16.0 reports it. */
+        public Instance(
+                @Nullable String id,
+                @Nullable String problem,
+                @Nullable String configHash,
+                @Nullable Long freeBytes,
+                @Nullable Instant certificateExpiry,
+                @Nullable Long queueWaiting) {
+            this(id, problem, configHash, freeBytes, certificateExpiry, queueWaiting, null, null);
+        }
 
         public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null);
     }
@@ -102,7 +116,13 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
                 id(message, "config_hash"),
                 message.hasNonNull("free_bytes") ? count(message, "free_bytes", Long.MAX_VALUE) : null,
                 message.hasNonNull("certificate_expiry") ? time(message, "certificate_expiry", ANY_YEAR) : null,
-                message.hasNonNull("queue_waiting") ? count(message, "queue_waiting") : null);
+                optionalCount(message, "queue_waiting"),
+                optionalCount(message, "queue_oldest_age_ms"),
+                optionalCount(message, "link_bytes"));
+    }
+
+    private static @Nullable Long optionalCount(JsonNode message, String field) {
+        return message.hasNonNull(field) ? count(message, field) : null;
     }
 
     private static @Nullable String id(JsonNode message, String field) {

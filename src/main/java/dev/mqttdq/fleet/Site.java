@@ -43,7 +43,7 @@ public record Site(
         STALE,
         /** It has a {@linkplain Site#reason reason} for attention. */
         DEGRADED,
-        /** The site's bridges are ok, but have an old backlog. */
+        /** The site is ok, but a bridge or queue has an old backlog. */
         BEHIND,
         OK
     }
@@ -93,7 +93,7 @@ public record Site(
     public @Nullable String problem() {
         Instant expiry = instance().certificateExpiry();
         String reported = instance().problem();
-        // Release 0.5.0 reports only the date, and a site's own clock may be wrong.
+        // A site whose own clock is wrong does not notice this.
         if (reported == null && expiry != null && lastContact != null && expiry.isBefore(lastContact)) {
             reported = "a certificate expired at " + expiry;
         }
@@ -128,6 +128,7 @@ public record Site(
     }
 
     public long oldestAgeMs() {
-        return bridges().stream().mapToLong(Report.Bridge::oldestAgeMs).max().orElse(0);
+        long ofBridges = bridges().stream().mapToLong(Report.Bridge::oldestAgeMs).max().orElse(0);
+        return Math.max(ofBridges, Objects.requireNonNullElse(instance().queueOldestAgeMs(), 0L));
     }
 }

@@ -17,6 +17,7 @@ public enum SiteOrder implements Labelled {
     DEAD_LETTERS,
     CONFIG_HASH,
     FREE_BYTES,
+    LINK_BYTES,
     CERTIFICATE_EXPIRY;
 
     /** Sites without a value come last in both directions. */
@@ -32,6 +33,7 @@ public enum SiteOrder implements Labelled {
             case DEAD_LETTERS -> byCount(site -> site.sum(Report.Bridge::deadLetters), descending);
             case CONFIG_HASH -> by(site -> site.instance().configHash(), descending);
             case FREE_BYTES -> by(site -> site.instance().freeBytes(), descending);
+            case LINK_BYTES -> by(site -> site.instance().linkBytes(), descending);
             case CERTIFICATE_EXPIRY -> by(site -> site.instance().certificateExpiry(), descending);
         };
     }

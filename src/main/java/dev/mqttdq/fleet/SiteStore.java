@@ -32,8 +32,11 @@ final class SiteStore {
 
     private static final Logger log = LoggerFactory.getLogger(SiteStore.class);
 
-    /** Version 2 adds each report's {@code instance}, and {@code name_shared}; 3 adds {@code queue_waiting}. */
-    private static final int VERSION = 3;
+    /**
+     * Version 2 adds each report's {@code instance}, and {@code name_shared}; 3 adds {@code queue_waiting}; 4 adds
+     * {@code queue_oldest_age_ms} and {@code link_bytes}.
+     */
+    private static final int VERSION = 4;
 
     private static final int PARTS = 8;
 

@@ -4,6 +4,7 @@ import dev.mqttdq.batch.BatchStats;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -26,7 +27,15 @@ public record BridgeSummary(
         long oldestAgeMs,
         @Nullable Instant drainedAt,
         @Nullable Instant fullAt,
-        @Nullable BatchStats batches) {
+        @Nullable BatchStats batches,
+        Map<String, Long> linkBytes,
+        Map<String, Long> linkBytesLastMonth) {
+
+    /** A service of the last release reports no byte counts. */
+    public BridgeSummary {
+        linkBytes = Objects.requireNonNullElse(linkBytes, Map.of());
+        linkBytesLastMonth = Objects.requireNonNullElse(linkBytesLastMonth, Map.of());
+    }
 
     /** Without the values that a newer one has replaced, which is what {@code queue.keep = latest} is for. */
     public long dropsExceptReplaced() {

@@ -38,6 +38,7 @@ public record FleetResponse(
             @Nullable String configHash,
             @Nullable Long freeBytes,
             boolean lowDisk,
+            @Nullable Long linkBytes,
             @Nullable Instant certificateExpiry,
             @Nullable String reason,
             List<?> bridges) {}

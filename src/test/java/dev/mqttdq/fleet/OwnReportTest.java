@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.lifecycle.MonthlyTraffic;
+import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.store.disk.DiskEngine;
 import dev.mqttdq.testkit.ConfigurationInFile;
@@ -76,13 +78,15 @@ class OwnReportTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {MessageQueues.class},
                 (proxy, method, arguments) -> List.of());
+        DiskEngine engine = new DiskEngine(service.current(), InstantSource.system());
         return new OwnReport(
                 service,
-                new DiskEngine(service.current(), InstantSource.system()),
+                engine,
                 none,
                 () -> Optional.of(EXPIRY),
                 Optional::empty,
-                () -> false);
+                () -> false,
+                new MonthlyTraffic(new LinkMeters(), engine.catalog(), InstantSource.system(), System::nanoTime));
     }
 
     /** As headquarters reads it. */

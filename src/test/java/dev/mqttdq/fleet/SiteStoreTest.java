@@ -95,6 +95,24 @@ class SiteStoreTest {
         assertThat(store("cloud s/+").load()).singleElement().returns(50L, Site::waiting);
     }
 
+    @Test
+    void readsFormatFour() throws IOException {
+        Path fleet = Files.createDirectory(directory.resolve("fleet"));
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(fleet.resolve("sites-3.json.gz")))) {
+            out.write("""
+                    {"version":4,"origin":"cloud s/+","sites":[{"name":"c","online":true,"last_contact":"2026-01-15T10:00:00Z",
+                    "name_shared":false,"report":{"time":"2026-01-15T10:00:00Z","version":"0.16.0","bridges":[],"instance":{"id":"1f",
+                    "problem":null,"config_hash":"9c","free_bytes":7,"certificate_expiry":null,"queue_waiting":50,
+                    "queue_oldest_age_ms":8,"link_bytes":9}}}]}
+                    """.getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(store("cloud s/+").load())
+                .singleElement()
+                .returns(8L, Site::oldestAgeMs)
+                .returns(9L, site -> site.instance().linkBytes());
+    }
+
     private SiteStore store(String origin) {
         return new SiteStore(new DiskCatalog(directory), origin);
     }

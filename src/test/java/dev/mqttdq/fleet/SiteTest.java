@@ -30,6 +30,15 @@ class SiteTest {
     }
 
     @Test
+    void anOldBacklogOfAQueueMakesASiteBehind() {
+        long hour = Duration.ofHours(1).toMillis();
+        Report.Instance instance = new Report.Instance(null, null, null, null, null, 5L, hour, null);
+        Site site = new Site("a", true, NOW, new Report(NOW, "1", List.of(), instance), false);
+
+        assertThat(site.status(NOW.minusSeconds(60))).isEqualTo(Site.Status.BEHIND);
+    }
+
+    @Test
     void aFailingBridgeDoesNotHideTheProblemOfItsSite() {
         Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0);
         Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null, null);

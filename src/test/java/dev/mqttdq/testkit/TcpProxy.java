@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ public final class TcpProxy implements AutoCloseable {
     private final Set<Direction> paused = EnumSet.noneOf(Direction.class);
     private boolean discarding;
     private long swallowed;
+    private final LongAdder carried = new LongAdder();
     private Duration delay = Duration.ZERO;
     private @Nullable Budget budget;
     private @Nullable ServerSocket server;
@@ -130,6 +132,11 @@ public final class TcpProxy implements AutoCloseable {
     /** Silently drops all bytes in both directions. New connections are accepted, but not forwarded. */
     public void blackHole() {
         locked(() -> discarding = true);
+    }
+
+    /** The bytes that it has passed on, in both directions. */
+    public long carried() {
+        return carried.sum();
     }
 
     /** The number of bytes that {@link #blackHole} has dropped so far. */
@@ -304,6 +311,7 @@ public final class TcpProxy implements AutoCloseable {
                         continue;
                     }
                     out.write(buffer, 0, admitted);
+                    carried.add(admitted);
                     if (admitted < read) {
                         cut();
                     }

@@ -71,6 +71,12 @@ public final class FleetMetrics implements MultiCollector {
                     (fleet, site) -> Optional.ofNullable(site.instance().freeBytes())
                             .map(Long::doubleValue)
                             .orElse(Double.NaN)),
+            ofSites(
+                    "link_month_bytes",
+                    "Bytes that the links to the site's remotes have carried in this UTC month",
+                    (fleet, site) -> Optional.ofNullable(site.instance().linkBytes())
+                            .map(Long::doubleValue)
+                            .orElse(Double.NaN)),
             ofBridges("bridge_ok", "1 if the bridge is ok or disabled", bridge -> flag(bridge.healthy())),
             ofBridges("waiting", "Messages in the backlog", Report.Bridge::waiting),
             ofBridges("disk_bytes", "Bytes of the bridge's files", Report.Bridge::diskBytes),

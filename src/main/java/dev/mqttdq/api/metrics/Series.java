@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Map.Entry;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
@@ -60,6 +61,8 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
     private static final Each<QueueStats> QUEUE = QUEUE_VIEW.its(QueueView::stats);
     private static final Each<MessageQueueSettings> QUEUE_SETTINGS =
             QUEUE_VIEW.its(queue -> queue.definition().settings());
+
+    private static final Each<Entry<String, Long>> LINK = SERVICE.each("remote", Series::linkBytes, Entry::getKey);
 
     // Every status and reason has a line from the start, so that rates are correct from the first change.
     private static final Each<Entry<String, Long>> STATUS = BRIDGE.each(
@@ -201,8 +204,12 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     bridge -> bridge.link().window()),
             BRIDGE.series(
                     "mqtt_dq_bridge_sent_bytes_total",
-                    "MQTT bytes written to the remote",
+                    "MQTT bytes handed to the bridge's connections, whether or not they were transferred",
                     bridge -> bridge.link().bytesSent()),
+            LINK.series(
+                    "mqtt_dq_link_month_bytes",
+                    "Bytes that the link to the remote has carried in this UTC month, in both directions",
+                    Entry::getValue),
             BATCHES.series(
                     "mqtt_dq_bridge_batches_sent_total", "Batches published, including resends", BatchStats::sent),
             BATCHES.series("mqtt_dq_bridge_batches_received_total", "Valid batches received", BatchStats::received),
@@ -400,6 +407,12 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
 
     private static boolean has(QueueStats queue, QueueFinding.Kind kind) {
         return queue.findings().stream().anyMatch(finding -> finding.has(kind));
+    }
+
+    private static List<Entry<String, Long>> linkBytes(Now now) {
+        Map<String, Long> byRemote = new TreeMap<>();
+        now.bridges().forEach(bridge -> byRemote.putAll(bridge.link().linkBytes()));
+        return List.copyOf(byRemote.entrySet());
     }
 
     private static double flag(boolean set) {

@@ -21,10 +21,11 @@ class EtagResponses {
 
     /**
      * Matches the time-dependent fields. Their values contain no comma or quote, and quotes inside JSON strings are
-     * escaped.
+     * escaped. Pings change the byte counts of the links.
      */
     private static final Pattern PASSING =
-            Pattern.compile("\"(uptime_seconds|oldest_age_ms|free_bytes|full_at|drained_at|per_minute)\":[^,}]*");
+            Pattern.compile("\"(uptime_seconds|oldest_age_ms|free_bytes|full_at|drained_at|per_minute)\":[^,}]*"
+                    + "|\"link_bytes\":\\{[^}]*");
 
     private static final long SAME_NANOS = TimeUnit.SECONDS.toNanos(10);
 

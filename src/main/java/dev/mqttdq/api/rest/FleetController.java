@@ -139,6 +139,7 @@ class FleetController {
                 site.instance().configHash(),
                 site.instance().freeBytes(),
                 site.hasLowDisk(),
+                site.instance().linkBytes(),
                 site.instance().certificateExpiry(),
                 site.reason(),
                 site.bridges());

@@ -233,6 +233,18 @@ public record BridgeSnapshot(
                 .orElse(this);
     }
 
+    /** Adds the byte counts of the remotes that it uses, from those of all remotes. */
+    public BridgeSnapshot withTraffic(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
+        return Records.copy(
+                BridgeSnapshot.class, this, Map.of("link", link.carrying(ofItsRemotes(thisMonth), ofItsRemotes(lastMonth))));
+    }
+
+    private Map<String, Long> ofItsRemotes(Map<String, Long> byRemote) {
+        Map<String, Long> own = new TreeMap<>(byRemote);
+        own.keySet().removeIf(name -> !name.equals(source) && !name.equals(remote));
+        return own;
+    }
+
     BridgeSnapshot with(BacklogForecast next) {
         return Records.copy(BridgeSnapshot.class, this, Map.of("outlook", next));
     }

@@ -6,6 +6,7 @@ import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
@@ -16,12 +17,15 @@ import tools.jackson.databind.annotation.JsonNaming;
  *
  * @param rttMs Smoothed round-trip time of a publish, including queueing, on the slowest connection; 0 if not measured
  * @param window Messages that may be in flight, over all connections
- * @param bytesSent MQTT bytes written to the remote, without TCP, TLS and WebSocket overhead
+ * @param bytesSent MQTT bytes handed to its connections, whether or not they were transferred
  * @param bottleneck What limits the rate at which the backlog drains
  * @param pace Messages per second at which {@code max_publish_rate = auto} sends a backlog; 0 if it holds nothing back
  * @param paceInput Recent messages per second from the source, which use a part of the pace; 0 without a pace
  * @param protoVer Lowest MQTT version in use on the connections to the remote: v3, v4 or v5; null while disconnected
  * @param nextAttemptAt Time of the next attempt to connect to the remote or the source; null if none is waiting
+ * @param linkBytes By remote, the bytes that all connections to it have sent and received in this UTC month, with TLS
+ *     and without IP and TCP headers. Bridges that share a remote report the same count
+ * @param linkBytesLastMonth The same for the previous month
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record LinkReport(
@@ -32,13 +36,15 @@ public record LinkReport(
         long pace,
         long paceInput,
         @Nullable String protoVer,
-        @Nullable Instant nextAttemptAt) {
+        @Nullable Instant nextAttemptAt,
+        Map<String, Long> linkBytes,
+        Map<String, Long> linkBytesLastMonth) {
 
     public static final LinkReport NONE = new LinkReport(0, 0, 0, Bottleneck.NONE);
 
     /** Creates the report of a bridge without a connection. */
     public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
-        this(rttMs, window, bytesSent, bottleneck, 0, 0, null, null);
+        this(rttMs, window, bytesSent, bottleneck, 0, 0, null, null, Map.of(), Map.of());
     }
 
     public static LinkReport of(FlowStats flow, long bytesSent) {
@@ -51,7 +57,9 @@ public record LinkReport(
                 pace == null ? 0 : Math.round(pace.perSecond()),
                 pace == null ? 0 : Math.round(pace.inputPerSecond()),
                 null,
-                null);
+                null,
+                Map.of(),
+                Map.of());
     }
 
     /** Requires a pace. */
@@ -68,11 +76,17 @@ public record LinkReport(
                 pace,
                 paceInput,
                 version == null ? null : version.label(),
-                nextAttemptAt);
+                nextAttemptAt,
+                linkBytes,
+                linkBytesLastMonth);
     }
 
     LinkReport retryingAt(Instant time) {
-        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time);
+        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time, linkBytes, linkBytesLastMonth);
+    }
+
+    LinkReport carrying(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
+        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, nextAttemptAt, thisMonth, lastMonth);
     }
 
     LinkReport plus(LinkReport other) {
@@ -85,6 +99,8 @@ public record LinkReport(
                 paceInput + other.paceInput,
                 BridgeSnapshot.either(
                         protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())),
-                BridgeSnapshot.either(nextAttemptAt, other.nextAttemptAt, BinaryOperator.minBy(Instant::compareTo)));
+                BridgeSnapshot.either(nextAttemptAt, other.nextAttemptAt, BinaryOperator.minBy(Instant::compareTo)),
+                MessageCounts.sum(linkBytes, other.linkBytes),
+                MessageCounts.sum(linkBytesLastMonth, other.linkBytesLastMonth));
     }
 }

@@ -58,7 +58,7 @@ public record MessageCounts(
                 setAside + other.setAside);
     }
 
-    private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {
+    static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {
         Map<String, Long> sums = new TreeMap<>(some);
         others.forEach((reason, count) -> sums.merge(reason, count, Long::sum));
         return sums;

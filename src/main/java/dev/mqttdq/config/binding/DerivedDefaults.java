@@ -111,7 +111,7 @@ final class DerivedDefaults {
                     // At a remote, the subscription to $SYS would use the link.
                     always("watchDrops", broker -> broker.isOfLocalBroker() ? "true" : null)),
             ProfileOverrides.class,
-            Map.ofEntries(always("maxPublishRate", DerivedDefaults::serverlessRate)),
+            Map.ofEntries(always("maxPublishRate", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_RATE)), always("maxPayloadBytes", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_PAYLOAD))),
             SslSettings.class,
             Map.ofEntries(onlyIfWritten("enable"), onlyIfWritten("verify")),
             BatchSettings.class,
@@ -192,9 +192,9 @@ final class DerivedDefaults {
                 .orElse(null);
     }
 
-    private static @Nullable String serverlessRate(Section broker) {
+    private static @Nullable String ifServerless(Section broker, int limit) {
         boolean isLimited = broker.ofBroker("profile") == Profile.EMQX_CLOUD && Profile.isEmqxServerless(broker.host());
-        return isLimited ? Integer.toString(Profile.EMQX_SERVERLESS_RATE) : null;
+        return isLimited ? Integer.toString(limit) : null;
     }
 
     /** One connection can use up the rate of an Event Grid namespace with one throughput unit. */

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Assembles and starts the Netty handlers of one socket to a broker. Belongs to the connection's I/O thread.
  *
  * <pre>
- * socket - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
+ * socket - [ByteMeter] - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
  *        - ConnectHandler - [TokenRenewal] - OutboundHandler - InboundHandler
  * </pre>
  */

@@ -7,6 +7,7 @@ import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
+import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.mqtt.SessionMarker;
 import dev.mqttdq.mqtt.TargetResolver;
 import dev.mqttdq.mqtt.TargetResolver.Target;
@@ -49,6 +50,7 @@ final class ConnectAttempt {
     private final ConnectionSettings settings;
     private final BrokerSettings broker;
     private final TargetResolver resolver;
+    private final LinkMeters meters;
     private final VersionNegotiation negotiation;
     private final ConnectionObserver observer;
     private final EventLoop thread;
@@ -84,6 +86,7 @@ final class ConnectAttempt {
         settings = context.settings();
         broker = context.broker();
         resolver = services.resolver();
+        meters = services.meters();
         negotiation = new VersionNegotiation(settings, services.versions());
         observer = settings.options().observer();
         clientId = settings.clientId();
@@ -237,6 +240,9 @@ final class ConnectAttempt {
                                             broker.connectTimeout().toMillis()));
                         }
                         pipeline = new SocketAttempt(channel, target, addressIndex).handlers;
+                        if (!broker.isLocal() && broker.certificates() == null) {
+                            channel.pipeline().addFirst(new ByteMeter(meters.of(broker.name())));
+                        }
                     }
                 })
                 .connect(

@@ -438,13 +438,13 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     /** Partial writes are visible only in the outbound buffer; Netty's IdleStateHandler reads it too. */
     private long pendingBytes() {
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        return buffer == null
-                ? 0
-                : Math.max(
-                        0,
-                        buffer.totalPendingWriteBytes()
-                                - buffer.currentProgress()
-                                - (long) WRITE_OVERHEAD * buffer.size());
+        return buffer == null ? 0 : pendingBytes(buffer);
+    }
+
+    /** The bytes that the socket has not accepted yet. */
+    static long pendingBytes(ChannelOutboundBuffer buffer) {
+        long overhead = (long) WRITE_OVERHEAD * buffer.size();
+        return Math.max(0, buffer.totalPendingWriteBytes() - buffer.currentProgress() - overhead);
     }
 
     /** Whether a ping may be queued behind data that is still in transit. */

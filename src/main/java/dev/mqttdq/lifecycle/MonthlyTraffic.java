@@ -1,0 +1,223 @@
+package dev.mqttdq.lifecycle;
+
+import dev.mqttdq.mqtt.LinkMeters;
+import dev.mqttdq.store.StorageException;
+import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.store.catalog.VersionedProperties;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/**
+ * The bytes that the link to each remote has carried in each UTC month, across restarts. To spare flash storage, they
+ * are saved when they have grown by a hundredth, once an hour, and at the stop. Each save adds to the stored totals,
+ * so instances that share a catalog count together. Thread-safe; reading never waits for a save.
+ */
+public final class MonthlyTraffic implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(MonthlyTraffic.class);
+
+    private static final String KEY = "link-bytes.properties";
+    private static final int VERSION = 1;
+
+    /** More than the two that are shown, so that a wrong clock displaces neither. */
+    private static final int KEPT_MONTHS = 4;
+
+    private static final int SAVED_GROWTH_DIVISOR = 100;
+    private static final long MIN_SAVED_BYTES = 256 << 10;
+    private static final Duration MIN_SAVE_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration MAX_SAVE_INTERVAL = Duration.ofHours(1);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * @param stored by {@code <month>/<remote>}
+     * @param unsaved likewise
+     * @param metered the readings of the meters up to which the other two count, by remote
+     */
+    private record Totals(Map<String, Long> stored, Map<String, Long> unsaved, Map<String, Long> metered) {}
+
+    private record Save(Map<String, Long> bytes, CompletableFuture<Void> result) {}
+
+    private final LinkMeters meters;
+    private final Catalog catalog;
+    private final InstantSource clock;
+    private final LongSupplier nanoTime;
+
+    private volatile Totals totals;
+    private @Nullable Save pending;
+    private long savedAtNanos;
+    private long revision;
+    private boolean failing;
+
+    public MonthlyTraffic(LinkMeters meters, Catalog catalog, InstantSource clock, LongSupplier nanoTime) {
+        this.meters = meters;
+        this.catalog = catalog;
+        this.clock = clock;
+        this.nanoTime = nanoTime;
+        savedAtNanos = nanoTime.getAsLong();
+        totals = new Totals(load(), Map.of(), Map.of());
+    }
+
+    /** By remote. */
+    public Map<String, Long> thisMonth() {
+        return of(month());
+    }
+
+    public Map<String, Long> lastMonth() {
+        return of(month().minusMonths(1));
+    }
+
+    private YearMonth month() {
+        return YearMonth.from(clock.instant().atOffset(ZoneOffset.UTC));
+    }
+
+    private Map<String, Long> of(YearMonth month) {
+        Totals now = withReadings(totals);
+        String prefix = month + "/";
+        Map<String, Long> byRemote = new TreeMap<>();
+        sum(now.stored, now.unsaved, 1).forEach((key, bytes) -> {
+            if (key.startsWith(prefix)) {
+                byRemote.put(key.substring(prefix.length()), bytes);
+            }
+        });
+        return byRemote;
+    }
+
+    private Totals withReadings(Totals before) {
+        Map<String, Long> metered = meters.totals();
+        String prefix = month() + "/";
+        Map<String, Long> added = new TreeMap<>();
+        sum(metered, before.metered, -1).forEach((remote, bytes) -> added.put(prefix + remote, bytes));
+        return new Totals(before.stored, sum(before.unsaved, added, 1), metered);
+    }
+
+    /** Omits zeros. */
+    private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others, int sign) {
+        Map<String, Long> sums = new TreeMap<>(some);
+        others.forEach((key, bytes) -> sums.merge(key, sign * bytes, Long::sum));
+        sums.values().removeIf(bytes -> bytes == 0);
+        return sums;
+    }
+
+    /** Assigns the latest bytes to their month, and saves them if that is due. */
+    @Scheduled(fixedRate = 10_000)
+    synchronized void update() {
+        totals = withReadings(totals);
+        if (pending == null && isSaveDue()) {
+            beginSave();
+        }
+        finishSave();
+        if (pending == null && catalog.revision(KEY) != revision) {
+            totals = new Totals(load(), totals.unsaved, totals.metered);
+        }
+    }
+
+    private boolean isSaveDue() {
+        Duration since = Duration.ofNanos(nanoTime.getAsLong() - savedAtNanos);
+        if (totals.unsaved.isEmpty() || since.compareTo(MIN_SAVE_INTERVAL) < 0) {
+            return false;
+        }
+        return since.compareTo(MAX_SAVE_INTERVAL) >= 0
+                || totals.unsaved.keySet().stream().anyMatch(this::hasGrown);
+    }
+
+    private boolean hasGrown(String key) {
+        long step = totals.stored.getOrDefault(key, 0L) / SAVED_GROWTH_DIVISOR;
+        return totals.unsaved.getOrDefault(key, 0L) >= Math.max(MIN_SAVED_BYTES, step);
+    }
+
+    private Save beginSave() {
+        Map<String, Long> bytes = totals.unsaved;
+        savedAtNanos = nanoTime.getAsLong();
+        Save save = new Save(bytes, catalog.update(KEY, document -> encode(sum(decode(document), bytes, 1))));
+        pending = save;
+        return save;
+    }
+
+    private void finishSave() {
+        Save save = pending;
+        if (save == null || !save.result.isDone()) {
+            return;
+        }
+        pending = null;
+        Throwable failure = save.result.handle((done, thrown) -> thrown).join();
+        if (failure == null) {
+            totals = new Totals(sum(totals.stored, save.bytes, 1), sum(totals.unsaved, save.bytes, -1), totals.metered);
+        } else if (!failing) {
+            log.warn("Cannot save the byte counts of the links: {}; retrying", failure.getMessage());
+        }
+        failing = failure != null;
+    }
+
+    private Map<String, Long> load() {
+        revision = catalog.revision(KEY);
+        try {
+            return decode(catalog.read(KEY));
+        } catch (StorageException e) {
+            log.warn("Cannot read the byte counts of the links: {}; they start at 0", e.getMessage());
+            return Map.of();
+        }
+    }
+
+    private Map<String, Long> decode(Optional<byte[]> document) {
+        Properties stored = VersionedProperties.parse(document, catalog.locate(KEY), VERSION)
+                .properties();
+        Map<String, Long> bytes = new TreeMap<>();
+        for (String key : stored.stringPropertyNames()) {
+            String value = stored.getProperty(key);
+            if (key.contains("/") && value.matches("\\d{1,18}")) {
+                bytes.put(key, Long.parseLong(value));
+            }
+        }
+        return bytes;
+    }
+
+    private byte[] encode(Map<String, Long> bytes) {
+        List<String> newest = bytes.keySet().stream()
+                .map(MonthlyTraffic::monthOf)
+                .distinct()
+                .sorted(Comparator.reverseOrder())
+                .limit(KEPT_MONTHS)
+                .toList();
+        String current = month().toString();
+        Properties stored = new Properties();
+        bytes.forEach((key, count) -> {
+            if (newest.contains(monthOf(key)) || monthOf(key).equals(current)) {
+                stored.setProperty(key, Long.toString(count));
+            }
+        });
+        return new VersionedProperties(VERSION, stored).encode();
+    }
+
+    private static String monthOf(String key) {
+        return key.substring(0, key.indexOf('/'));
+    }
+
+    @Override
+    public synchronized void close() {
+        totals = withReadings(totals);
+        finishSave();
+        if (pending == null && !totals.unsaved.isEmpty()) {
+            beginSave()
+                    .result
+                    .handle((done, failure) -> done)
+                    .completeOnTimeout(null, CLOSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+                    .join();
+            finishSave();
+        }
+    }
+}

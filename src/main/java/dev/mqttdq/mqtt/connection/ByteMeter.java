@@ -1,0 +1,68 @@
+package dev.mqttdq.mqtt.connection;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the bytes of one socket in both directions. It sits below TLS, and counts outgoing bytes only once the socket
+ * has accepted them: a large message that a disconnect interrupts counts only in part.
+ */
+final class ByteMeter extends ChannelDuplexHandler {
+
+    /** Netty reports no partial write, so the count is sampled while one is pending. */
+    private static final long SAMPLE_MILLIS = 100;
+
+    private final LongAdder total;
+    private long queued;
+    private long counted;
+    private boolean sampling;
+
+    ByteMeter(LongAdder total) {
+        this.total = total;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        total.add(((ByteBuf) message).readableBytes());
+        ctx.fireChannelRead(message);
+    }
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        queued += ((ByteBuf) message).readableBytes();
+        var unused = ctx.write(message, promise);
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext ctx) {
+        ctx.flush();
+        count(ctx);
+    }
+
+    private void count(ChannelHandlerContext ctx) {
+        ChannelOutboundBuffer buffer = ctx.channel().unsafe().outboundBuffer();
+        // A closed socket has discarded what was pending.
+        if (buffer == null || !ctx.channel().isActive()) {
+            return;
+        }
+        long written = queued - OutboundHandler.pendingBytes(buffer);
+        if (written > counted) {
+            total.add(written - counted);
+            counted = written;
+        }
+        if (counted < queued && !sampling) {
+            sampling = true;
+            var unused = ctx.executor().schedule(() -> sample(ctx), SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void sample(ChannelHandlerContext ctx) {
+        sampling = false;
+        count(ctx);
+    }
+}
