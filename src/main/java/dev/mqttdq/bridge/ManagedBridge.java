@@ -76,7 +76,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         counters = new BridgeCounters(name, context.meters(), context.nanoTime());
         missingCopies = new MissingCopies(name, context);
         directory = ownDirectory();
-        state = new UnitState(context.engine().catalog(), directory, counters.queue());
+        state = UnitState.of(context.engine().catalog(), directory, counters.queue());
         // Status messages connect before any bridge runs.
         restoreConnectionLimits();
     }
@@ -341,11 +341,10 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return BridgePartitions.open(settings(), directory, context, counters.queue());
     }
 
-    /** Stays paused if it continues this paused bridge under a new name. For a shared catalog, see takeOver. */
+    /** Stays paused if it continues this paused bridge under a new name. */
     void keepPauseOf(ManagedBridge removed) {
-        boolean isRenamed = removed.name.equals(settings().renamedFrom());
-        if (isRenamed && !context.engine().catalog().isShared()) {
-            state.pause(removed.state.isPaused());
+        if (removed.name.equals(settings().renamedFrom())) {
+            state.renamedFrom(removed.state);
         }
     }
 
@@ -366,7 +365,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
         }
         // With a shared catalog, the pause is stored under the former name.
-        UnitState formerState = new UnitState(context.engine().catalog(), queue, counters.queue());
+        UnitState formerState = UnitState.of(context.engine().catalog(), queue, counters.queue());
         if (formerState.isPaused()) {
             state.pause(true);
             formerState.pause(false);

@@ -1,6 +1,5 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.Ownership;
 import java.util.Collection;
@@ -23,12 +22,8 @@ final class Handovers<M extends ManagedUnit<?, ?>> {
         this.runner = runner;
     }
 
-    void update(Collection<M> units) {
-        if (ownership.isShared()) {
-            units.stream()
-                    .filter(ManagedUnit::isWanted)
-                    .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
-        }
+    /** Stops the units whose lease has changed, and returns them without one. */
+    List<M> release(Collection<M> units) {
         List<M> changed = units.stream()
                 .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))
                 .toList();
@@ -37,21 +32,12 @@ final class Handovers<M extends ManagedUnit<?, ?>> {
         leaving.forEach(ManagedUnit::keepFigures);
         runner.stop(leaving);
         changed.forEach(unit -> unit.assign(null));
-        if (ownership.isShared()) {
-            // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
-            units.stream()
-                    .filter(unit -> unit.runsElsewhere() && !hasLatestFigures(unit))
-                    .forEach(ManagedUnit::restoreCounters);
-        }
-        changed.stream().filter(unit -> !runner.isStopping(unit.directory())).forEach(this::assign);
+        return changed;
     }
 
-    /** While no successor is known, as during an outage of the engine, only the last owner knows the backlog. */
-    private boolean hasLatestFigures(M unit) {
-        LogId log = unit.directory();
-        return unit.ranHereLast()
-                && ownership.lease(log) == null
-                && (ownership.owner(log) == null || ownership.isLocal(log));
+    /** Gives released units their new lease, once they have stopped. */
+    void assign(List<M> released) {
+        released.stream().filter(unit -> !runner.isStopping(unit.directory())).forEach(this::assign);
     }
 
     private boolean isMisplaced(M unit) {

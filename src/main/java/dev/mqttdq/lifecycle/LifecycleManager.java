@@ -42,9 +42,9 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Reconciles all bridges, or all message queues, with the configuration. Each is a {@link ManagedUnit} unit, and only
- * those that changed are touched. The manager decides which units run, and {@link UnitRunner} starts and stops them.
- * Failures are retried, a directory is never deleted while its previous user is stopping, and unused broker sessions
- * are ended.
+ * those that changed are touched. The manager decides which units run, its {@link Placement} where, and
+ * {@link UnitRunner} starts and stops them. Failures are retried, a directory is never deleted while its previous user
+ * is stopping, and unused broker sessions are ended.
  *
  * <p>A manager is new, then active, then quiesced (it accepts no changes), then stopped; it never restarts. While it is
  * active, it may also be in {@linkplain #standBy standby} or {@linkplain #drain() draining}.
@@ -57,7 +57,6 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
 
     private static final Logger log = LoggerFactory.getLogger(LifecycleManager.class);
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
     private static final Duration DEFERRAL = Duration.ofSeconds(1);
 
     private final Kind kind;
@@ -67,7 +66,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
     private final SerialLoop loop;
     private final UnitRunner<M> runner;
     private final SessionCleanup sessionCleanup;
-    private final Handovers<M> handovers;
+    private final Placement<M> placement;
     private final AtomicBoolean reconcileRequested = new AtomicBoolean();
     private final Queue<Runnable> deferred = new ConcurrentLinkedQueue<>();
     private final Times times;
@@ -119,7 +118,10 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
                 () -> active,
                 () -> reconcileIn(times.retry()));
         sessionCleanup = new SessionCleanup(sessions, new ClientRuntime(loop, network, messageClock));
-        handovers = new Handovers<>(ownership, runner);
+        Handovers<M> handovers = new Handovers<>(ownership, runner);
+        placement = ownership.isShared()
+                ? new LeasedPlacement<>(kind.label(), ownership, handovers, this::refresh)
+                : new LocalPlacement<>(handovers, sessions);
         sessions.callbacks().unsubscribeOnlyIf(this::isAgreed);
         sessions.followNodeName(configurations);
         sessions.callbacks().whenSaveFails(() -> loop.execute(this::scheduleRetry));
@@ -202,9 +204,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         if (draining) {
             added.drain();
         }
-        if (ownership.isShared()) {
-            added.assign(null);
-        }
+        placement.added(added);
         all.put(added.name(), added);
     }
 
@@ -213,9 +213,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         running = true;
         active = true;
         ownership.watch(this::reconcileSoon);
-        if (ownership.isShared()) {
-            execute(() -> loop.repeatFromNow(COUNTER_INTERVAL, this::saveCounters));
-        }
+        placement.start(loop, all.values());
         begin();
         if (!configurations.isComplete()) {
             configurations.whenComplete(this::begin);
@@ -236,10 +234,6 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
                 reconcileAll();
             });
         }
-    }
-
-    private void saveCounters() {
-        all.values().stream().filter(ManagedUnit::isStarted).forEach(ManagedUnit::saveCounters);
     }
 
     /** Opens nothing and connects to no broker until {@link #activate}. The first call must precede {@link #start}. */
@@ -281,7 +275,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
     }
 
     private void begin() {
-        if (ownership.isShared() || hasWork()) {
+        if (placement.needsPolling() || hasWork()) {
             execute(this::follow);
         }
     }
@@ -302,9 +296,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
             follow(before, now);
         }
         clustered = now.cluster().enabled();
-        if (ownership.isShared()) {
-            ownership.announce(kind.label(), ClientIdHash.of(sharedSettings(now)));
-        }
+        placement.applied(() -> ClientIdHash.of(sharedSettings(now)));
         reconcileAll();
     }
 
@@ -314,8 +306,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
             return;
         }
         Set<String> knownSessions = sessions.allClientIds();
-        boolean upToDate = !ownership.isShared() || refresh();
-        handovers.update(all.values());
+        boolean upToDate = placement.update(all.values());
         all.values().forEach(ManagedUnit::applyPause);
         String reason = standby;
         if (reason != null) {
@@ -323,8 +314,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
             return;
         }
         boolean tidied = upToDate && tidy();
-        // With shared storage, a late write could overwrite that of a new owner.
-        boolean saved = ownership.isShared() || sessions.retrySave();
+        boolean saved = placement.saveSessions();
         boolean sessionsEnded = true;
         sessionCleanup.remember(followed.brokers());
         if (upToDate && configurations.isComplete() && isAgreed()) {
@@ -335,21 +325,20 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         }
         end(all.values().stream().filter(ManagedUnit::mustStop).toList());
         runner.start(all.values().stream().filter(one -> !one.isReconciled()).toList());
-        boolean complete = tidied
-                && saved
-                && sessionsEnded
-                && !ownership.isShared()
-                && all.values().stream().allMatch(ManagedUnit::isReconciled);
+        boolean cleanedUp = tidied && saved && sessionsEnded;
+        boolean complete =
+                cleanedUp && !placement.needsPolling() && all.values().stream().allMatch(ManagedUnit::isReconciled);
         reconcileIn(complete ? interval() : times.retry());
     }
 
     /** Starts new units without visiting the others, unless other instances may be involved. */
     protected final void startAdded(List<M> added) {
-        if (!active || nextReconcile == null || standby != null || clustered || ownership.isShared()) {
+        boolean isSteady = active && nextReconcile != null && standby == null;
+        if (!isSteady || clustered || placement.needsPolling()) {
             reconcileAll();
             return;
         }
-        handovers.update(added);
+        placement.update(added);
         added.forEach(ManagedUnit::applyPause);
         runner.start(added.stream().filter(one -> !one.isReconciled()).toList());
         // One reconciliation then covers any number of additions, and retries those that have failed.
@@ -487,8 +476,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
 
     @Override
     public void drain() {
-        if (ownership.isShared()) {
-            // Nothing is stored here, and the next owner needs the sessions.
+        if (!placement.holdsData()) {
             return;
         }
         draining = true;
@@ -518,7 +506,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
 
     @Override
     public boolean isServing() {
-        return !ownership.isShared() && wanted().anyMatch(one -> !one.isDraining());
+        return placement.holdsData() && wanted().anyMatch(one -> !one.isDraining());
     }
 
     @Override

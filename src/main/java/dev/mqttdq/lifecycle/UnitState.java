@@ -1,86 +1,28 @@
 package dev.mqttdq.lifecycle;
 
-import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
-import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ObjectNode;
 
-/**
- * The pause flag and the counters of a bridge or queue. With a shared catalog they continue at the next owner;
- * otherwise they last until the process ends. Thread-safe.
- */
-public final class UnitState {
-    private static final Logger log = LoggerFactory.getLogger(UnitState.class);
-    private static final String PUBLISHED = "published";
-    private static final String SET_ASIDE = "set_aside";
+/** The pause flag and the counters of a bridge or queue. Thread-safe. */
+public interface UnitState {
 
-    private final Catalog catalog;
-    private final QueueCounters counters;
-    private final String pausedKey;
-    private final String countersKey;
-    private volatile boolean paused;
-    private long savedSettlements;
-
-    public UnitState(Catalog catalog, LogId unit, QueueCounters counters) {
-        this.catalog = catalog;
-        this.counters = counters;
-        pausedKey = unit + "/paused";
-        countersKey = unit + "/counters.json";
+    static UnitState of(Catalog catalog, LogId unit, QueueCounters counters) {
+        return catalog.isShared() ? new SharedUnitState(catalog, unit, counters) : new LocalUnitState();
     }
 
-    public boolean isPaused() {
-        return catalog.isShared() ? catalog.read(pausedKey).isPresent() : paused;
-    }
+    boolean isPaused();
 
     /** @throws StorageException if a shared catalog is unavailable */
-    public void pause(boolean pause) {
-        if (!catalog.isShared()) {
-            paused = pause;
-        } else if (pause) {
-            catalog.write(pausedKey, new byte[0], Catalog.Durability.DURABLE);
-        } else {
-            catalog.delete(pausedKey);
-        }
-    }
+    void pause(boolean pause);
 
-    synchronized void saveCounters() {
-        long settlements = counters.dequeue();
-        if (catalog.isShared() && settlements != savedSettlements) {
-            ObjectNode counts = JsonMapper.shared().createObjectNode().put(PUBLISHED, counters.publish());
-            if (counters.setAside() > 0) {
-                counts.put(SET_ASIDE, counters.setAside());
-            }
-            Stream.of(DropReason.values())
-                    .filter(reason -> counters.drop(reason) > 0)
-                    .forEach(reason -> counts.put(reason.label(), counters.drop(reason)));
-            try {
-                catalog.write(
-                        countersKey, JsonMapper.shared().writeValueAsBytes(counts), Catalog.Durability.BEST_EFFORT);
-                savedSettlements = settlements;
-            } catch (StorageException e) {
-                // Counters must not prevent a handover.
-                log.warn(
-                        "Cannot save {}: {}; the counters may be too low after a takeover",
-                        countersKey,
-                        e.getMessage());
-            }
-        }
-    }
+    /** The unit continues one that this instance has just removed from its configuration. */
+    void renamedFrom(UnitState former);
 
-    /** No partition may be open. */
-    synchronized void restoreCounters() {
-        JsonNode counts = JsonMapper.shared().readTree(catalog.read(countersKey).orElse(new byte[0]));
-        counters.restart(
-                counts.path(PUBLISHED).asLong(0),
-                counts.path(SET_ASIDE).asLong(0),
-                reason -> counts.path(reason.label()).asLong(0));
-        savedSettlements = counters.dequeue();
-    }
+    /** Saves the counters for the next owner. */
+    void saveCounters();
+
+    /** Continues from the counters of the last owner. No partition may be open. */
+    void restoreCounters();
 }

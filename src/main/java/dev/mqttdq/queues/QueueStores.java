@@ -79,7 +79,7 @@ final class QueueStores {
     }
 
     UnitState state(String id, QueueCounters counters) {
-        return new UnitState(engine.catalog(), directory(id), counters);
+        return UnitState.of(engine.catalog(), directory(id), counters);
     }
 
     LogId directory(String id) {
