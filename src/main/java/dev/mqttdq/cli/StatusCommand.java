@@ -158,7 +158,9 @@ final class StatusCommand implements Callable<Integer> {
                             .map(link -> List.of(
                                     link.getKey(),
                                     Formats.bytes(link.getValue().doubleValue()),
-                                    Formats.bytes(lastMonth.getOrDefault(link.getKey(), 0L).doubleValue()))));
+                                    Formats.bytes(lastMonth
+                                            .getOrDefault(link.getKey(), 0L)
+                                            .doubleValue()))));
         }
     }
 

@@ -114,14 +114,18 @@ final class OwnReport implements InstanceReport {
         if (!backlogs.isEmpty()) {
             fields.put(
                     "queue_waiting",
-                    backlogs.stream().mapToLong(queue -> queue.stats().messages()).sum());
+                    backlogs.stream()
+                            .mapToLong(queue -> queue.stats().messages())
+                            .sum());
         }
         backlogs.stream()
                 .filter(queue -> shouldKeepUp(queue.definition().settings()))
                 .mapToLong(queue -> queue.stats().oldestAgeMs())
                 .max()
                 .ifPresent(millis -> fields.put("queue_oldest_age_ms", millis));
-        fields.put("link_bytes", traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
+        fields.put(
+                "link_bytes",
+                traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
         return fields;
     }
 

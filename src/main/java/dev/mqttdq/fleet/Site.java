@@ -93,7 +93,7 @@ public record Site(
     public @Nullable String problem() {
         Instant expiry = instance().certificateExpiry();
         String reported = instance().problem();
-        // A site whose own clock is wrong does not notice this.
+        // A site whose own clock is behind does not notice the expiry.
         if (reported == null && expiry != null && lastContact != null && expiry.isBefore(lastContact)) {
             reported = "a certificate expired at " + expiry;
         }
@@ -128,7 +128,8 @@ public record Site(
     }
 
     public long oldestAgeMs() {
-        long ofBridges = bridges().stream().mapToLong(Report.Bridge::oldestAgeMs).max().orElse(0);
+        long ofBridges =
+                bridges().stream().mapToLong(Report.Bridge::oldestAgeMs).max().orElse(0);
         return Math.max(ofBridges, Objects.requireNonNullElse(instance().queueOldestAgeMs(), 0L));
     }
 }

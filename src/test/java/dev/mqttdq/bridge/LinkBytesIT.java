@@ -23,7 +23,8 @@ class LinkBytesIT {
     void theCountMatchesThatOfAProxyOverTlsWithCutsAndARestart(@TempDir Path directory) {
         CertificateAuthority authority = CertificateAuthority.create(directory, "private");
         try (Mosquitto local = Mosquitto.started();
-                Mosquitto cloud = Mosquitto.builder().tls(authority.issue("localhost")).build();
+                Mosquitto cloud =
+                        Mosquitto.builder().tls(authority.issue("localhost")).build();
                 Publisher sensor = Publisher.to(local)) {
             cloud.start();
             try (TcpProxy link = TcpProxy.to(cloud.tlsPort());
@@ -47,7 +48,9 @@ class LinkBytesIT {
                             service.status().await("up", stats -> stats.publish() >= 400L * rounds);
                             service.status().await("down", stats -> stats.publish() >= 100L * rounds);
                         }
-                        await().untilAsserted(() -> assertThat(service.bridge("up").at("/link_bytes/cloud").asLong())
+                        await().untilAsserted(() -> assertThat(service.bridge("up")
+                                        .at("/link_bytes/cloud")
+                                        .asLong())
                                 .isCloseTo(link.carried(), withinPercentage(2)));
                         service.terminate();
                     }

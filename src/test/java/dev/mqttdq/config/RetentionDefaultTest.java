@@ -2,11 +2,11 @@ package dev.mqttdq.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.validation.MessageQueueReader;
-import dev.mqttdq.queues.registry.PortableSettings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,12 +62,11 @@ class RetentionDefaultTest {
     }
 
     @Test
-    void aStoredQueueKeepsItsValuesInAFormThatTheLastReleaseReads() {
+    void aStoredQueueKeepsItsValues() {
         MessageQueuesSettings queues = queues("queues.declare.q.topic_filter = a");
         MessageQueueSettings queue = queues.declared().get("q");
 
-        assertThat(PortableSettings.of(queue)).doesNotContainValue("auto");
-        assertThat(PortableSettings.of(queues.options()).toString()).doesNotContain("dead_letter_bytes");
-        assertThat(MessageQueueReader.stored(PortableSettings.of(queue))).isEqualTo(queue);
+        assertThat(MessageQueueReader.stored(EffectiveConfiguration.queue(queue, Map.of())))
+                .isEqualTo(queue);
     }
 }

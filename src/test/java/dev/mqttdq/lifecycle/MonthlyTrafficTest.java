@@ -86,7 +86,9 @@ class MonthlyTrafficTest {
             }
         }
 
-        assertThat(versions).as("writes beside a day of three messages a second").hasSizeLessThan(110);
+        assertThat(versions)
+                .as("writes beside a day of three messages a second")
+                .hasSizeLessThan(110);
         assertThat(start().thisMonth().get("cloud")).isGreaterThan(8_640L * 3_000 * 98 / 100);
     }
 

@@ -236,7 +236,9 @@ public record BridgeSnapshot(
     /** Adds the byte counts of the remotes that it uses, from those of all remotes. */
     public BridgeSnapshot withTraffic(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
         return Records.copy(
-                BridgeSnapshot.class, this, Map.of("link", link.carrying(ofItsRemotes(thisMonth), ofItsRemotes(lastMonth))));
+                BridgeSnapshot.class,
+                this,
+                Map.of("link", link.carrying(ofItsRemotes(thisMonth), ofItsRemotes(lastMonth))));
     }
 
     private Map<String, Long> ofItsRemotes(Map<String, Long> byRemote) {

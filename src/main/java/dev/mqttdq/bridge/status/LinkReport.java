@@ -82,11 +82,13 @@ public record LinkReport(
     }
 
     LinkReport retryingAt(Instant time) {
-        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time, linkBytes, linkBytesLastMonth);
+        return new LinkReport(
+                rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time, linkBytes, linkBytesLastMonth);
     }
 
     LinkReport carrying(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
-        return new LinkReport(rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, nextAttemptAt, thisMonth, lastMonth);
+        return new LinkReport(
+                rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, nextAttemptAt, thisMonth, lastMonth);
     }
 
     LinkReport plus(LinkReport other) {

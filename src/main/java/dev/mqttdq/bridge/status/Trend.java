@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge.status;
 
+import dev.mqttdq.store.SegmentSizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -53,7 +54,6 @@ public final class Trend {
     /** Two segments, and the journal, which takes a quarter of one. */
     private static final double MEASURED_SEGMENTS = 2.25;
 
-    private static final long MIN_SEGMENT_BYTES = 128 << 10;
     private static final long DEFAULT_SEGMENT_BYTES = 100 << 20;
 
     private final Deque<Sample> samples = new ArrayDeque<>();
@@ -167,12 +167,12 @@ public final class Trend {
         return false;
     }
 
-    /** As the disk engine chooses it. Kafka has no segments, and reports no free space. */
+    /** Kafka has no segments, and reports no free space. */
     private static long segmentBytes(long limitBytes, long freeBytes) {
         if (freeBytes == 0) {
             return 0;
         }
-        return Math.max(MIN_SEGMENT_BYTES, Math.min(DEFAULT_SEGMENT_BYTES, Math.min(limitBytes / 8, freeBytes / 32)));
+        return SegmentSizes.withinFreeSpace(SegmentSizes.withinLimit(DEFAULT_SEGMENT_BYTES, limitBytes), freeBytes);
     }
 
     private double secondsToLimit(BridgeSnapshot bridge, double messagesPerSecond) {

@@ -111,7 +111,9 @@ final class DerivedDefaults {
                     // At a remote, the subscription to $SYS would use the link.
                     always("watchDrops", broker -> broker.isOfLocalBroker() ? "true" : null)),
             ProfileOverrides.class,
-            Map.ofEntries(always("maxPublishRate", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_RATE)), always("maxPayloadBytes", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_PAYLOAD))),
+            Map.ofEntries(
+                    always("maxPublishRate", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_RATE)),
+                    always("maxPayloadBytes", broker -> ifServerless(broker, Profile.EMQX_SERVERLESS_PAYLOAD))),
             SslSettings.class,
             Map.ofEntries(onlyIfWritten("enable"), onlyIfWritten("verify")),
             BatchSettings.class,

@@ -181,7 +181,7 @@ public record MessageQueueSettings(
 
     /** The written limit of the dead letters, or the least that the automatic one keeps. */
     public long deadLetterBytes() {
-        return hasAutomaticDeadLetterLimit() ? StorageSettings.GUARANTEED_DEAD_LETTER_BYTES : writtenDeadLetterBytes;
+        return StorageSettings.deadLetterBytes(writtenDeadLetterBytes);
     }
 
     public boolean servesDevices() {

@@ -75,7 +75,12 @@ public record StorageSettings(
 
     /** The written limit of the dead letters, or the least that the automatic one keeps. */
     public long deadLetterBytes() {
-        return hasAutomaticDeadLetterLimit() ? GUARANTEED_DEAD_LETTER_BYTES : writtenDeadLetterBytes;
+        return deadLetterBytes(writtenDeadLetterBytes);
+    }
+
+    /** @param written negative for {@code auto} */
+    static long deadLetterBytes(long written) {
+        return written < 0 ? GUARANTEED_DEAD_LETTER_BYTES : written;
     }
 
     /** What happens at {@link #maxTotalBytes}. */

@@ -77,6 +77,11 @@ public final class DirectoryMarker {
         this.disk = disk;
     }
 
+    /** Like {@link #claim}, but also takes an unmarked directory that holds other files. */
+    public void claimWithAnyContent() {
+        claim(any -> true);
+    }
+
     /**
      * Claims the directory for the owner, and creates it if it is missing.
      *

@@ -57,9 +57,9 @@ final class Compressor {
     }
 
     void configure(PartitionSettings settings) {
-        // Logs with keys are compacted all the time, so their segments do not last.
+        // Skip logs with keys: compaction would soon rewrite each compressed segment.
         enabled = settings.compresses() && !settings.use().hasKeys();
-        // Groups are read in any order, and each read would inflate a whole block.
+        // Do not deflate groups: they are read in any order, and each read would inflate a whole block.
         deflates = settings.groupLevels() == 0;
         if (!enabled) {
             stop();

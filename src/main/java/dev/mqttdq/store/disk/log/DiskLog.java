@@ -3,6 +3,7 @@ package dev.mqttdq.store.disk.log;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.SegmentSizes;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.DirectoryLock;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
@@ -36,17 +37,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskLog implements PartitionLog {
 
-    private static final long MIN_SEGMENT_BYTES = 128 * 1024;
-
     /**
      * Fits into MVStore's write buffer of 1 MB, with the journal's records. A larger batch saves fsyncs, but doubles
      * the processor time of storing: {@code Segment.append} discards a grown buffer to save memory, so each such batch
      * grows a new one.
      */
     private static final long FAST_DEVICE_BATCH_BYTES = 768 * 1024;
-
-    /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
-    private static final int MIN_SEGMENTS = 8;
 
     /** A consumed active segment is deleted once it exceeds this size or half a segment. */
     private static final long IDLE_TAIL_BYTES = 1024 * 1024;
@@ -138,7 +134,7 @@ final class DiskLog implements PartitionLog {
         clock = context.clock();
         headroom = new Headroom(directory, clock);
         recovery = new PartitionRecovery(directory, context.unreadable(), clock);
-        directory.mark().claim(any -> true);
+        directory.mark().claimWithAnyContent();
         lock = DirectoryLock.acquire(directory.path(), directory.disk(), context.inUse());
         SharedJournals.Share opened = null;
         try {
@@ -262,12 +258,11 @@ final class DiskLog implements PartitionLog {
     }
 
     private long activeSegmentBytes() {
-        return Math.min(segmentBytes(), Math.max(MIN_SEGMENT_BYTES, headroom.segmentBytes()));
+        return SegmentSizes.withinFreeSpace(segmentBytes(), headroom.freeBytes());
     }
 
     private long segmentBytes() {
-        long configured = Math.min(settings.segmentBytes(), settings.maxTotalBytes() / MIN_SEGMENTS);
-        return Math.min(maxSegmentBytes, Math.max(MIN_SEGMENT_BYTES, configured));
+        return Math.min(maxSegmentBytes, SegmentSizes.withinLimit(settings.segmentBytes(), settings.maxTotalBytes()));
     }
 
     private long idleTailBytes() {
@@ -381,7 +376,7 @@ final class DiskLog implements PartitionLog {
         try {
             journal.save(segments.endOffset(), sync);
         } catch (StorageException e) {
-            // On a full disk this makes room for the retry.
+            // Delete consumed segments anyway: on a full disk, the retry could otherwise never succeed.
             segments.deleteFirstConsumed();
             throw e;
         }
@@ -455,7 +450,7 @@ final class DiskLog implements PartitionLog {
             releaseLeftover();
         }
         if (isErasureDue()) {
-            // After a crash, the deleted records must not look lost.
+            // Save the settlements first. Otherwise recovery after a crash would report the deleted records as lost.
             saveAndDeleteConsumed(true);
             segments.deleteAll();
             erasedBelow = segments.endOffset();
@@ -482,7 +477,7 @@ final class DiskLog implements PartitionLog {
             compactionDue = false;
             return;
         }
-        // Both would write the same temporary file.
+        // Stop a compression of this range, because it writes the same temporary file.
         compressor.stopIfWithin(sparse.from(), sparse.to());
         directory.requireRoom(sparse.rewrittenFileBytes(), true);
         Path file = directory.rewriting(sparse.from(), sparse.to());
@@ -490,7 +485,7 @@ final class DiskLog implements PartitionLog {
                 new SegmentWriter(file, directory.disk(), sparse.from(), clock.millis(), sparse.compressed())) {
             live.read(sparse.from(), sparse.to(), target::add);
             Segment rewritten = target.finish();
-            // After a crash, the records that the new file omits must not look lost.
+            // Save the settlements first. Otherwise recovery after a crash would report the omitted records as lost.
             saveAndDeleteConsumed(true);
             if (rewritten != null) {
                 segments.replace(sparse.from(), sparse.to(), rewritten);

@@ -7,20 +7,17 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Keeps the last part of a volume for the logs that keep up. Beyond the disk's reserve, a log must leave as much free
- * as its backlog takes, up to the headroom. Large backlogs therefore stop first. Many small ones could still take it
- * all, so one that does not move gets only a small share of the last megabytes.
- * Belongs to the partition's thread.
+ * Refuses appends on a nearly full volume, the largest backlog first, so that bridges with a working remote can still
+ * store. Beyond the disk's reserve, a log must leave as many bytes free as its backlog has, up to the headroom. Many
+ * small backlogs could still use it all, so a log that delivers nothing must leave more. Belongs to the partition's
+ * thread.
  */
 final class Headroom {
 
     /** The headroom as a multiple of the reserve: 64 MB, and at most an eighth of the volume. */
     private static final int RESERVES = 4;
 
-    /** A log that keeps up may hold a whole segment of settled messages, so this many must fit the free space. */
-    private static final int SEGMENTS_IN_ROOM = 32;
-
-    /** The last 4 MB of the headroom are this fraction of it, and a stalled log gets this fraction of them. */
+    /** A stalled log must leave this multiple of its backlog free, up to this fraction of the headroom (4 MB). */
     private static final int STALLED_DIVISOR = 16;
 
     private static final long STALLED_MILLIS = Duration.ofSeconds(30).toMillis();
@@ -46,9 +43,9 @@ final class Headroom {
         progressed = true;
     }
 
-    /** The largest segment that suits the free space at the last append. */
-    long segmentBytes() {
-        return usableBytes / SEGMENTS_IN_ROOM;
+    /** The free space at the last append. */
+    long freeBytes() {
+        return usableBytes;
     }
 
     /** @throws StorageException of kind FULL if a log with this backlog may not append these bytes */

@@ -42,7 +42,7 @@ final class JournalRecovery {
         this.recordedEnd = recordedEnd;
     }
 
-    /** The offset before which missing records were certainly acknowledged, as far as the journal tells. */
+    /** The offset before which missing records were certainly acknowledged, according to the journal. */
     long endOffset() {
         return records.isEmpty() ? 0 : records.lastKey() + 1;
     }
@@ -75,7 +75,8 @@ final class JournalRecovery {
         }
         long bytes = SegmentSalvage.copyBytes(scanned.endPosition() - scanned.position(missing) + bytesFrom(missing));
         if (recordedEnd > endOffset() && directory.room(true) < bytes) {
-            // Complete commits follow, so this is corruption and no torn write. Blocking all of them would be worse.
+            // Later commits are complete, so this is corruption and no torn write. Open without the repair: failing
+            // here would also block all intact records, and nothing would free the disk.
             LOG.error("There is no space to repair {} from its journal", last.path());
             return null;
         }
@@ -128,7 +129,7 @@ final class JournalRecovery {
                 .sum();
     }
 
-    /** The new segment hides the rest of the one before it, or replaces it. */
+    /** Writes the records from an offset on as a new segment, which takes precedence over the damaged one. */
     private void write(@Nullable Segment scanned, long from, long bytes) {
         directory.requireRoom(bytes, true);
         Segment merged = salvage.copy(scanned, records, from, directory.rewriting(from, from));

@@ -146,8 +146,8 @@ final class PartitionRecovery {
         NavigableMap<Long, SegmentFile> files = directory.segments();
         Long afterFiles = open == null ? null : open.firstOffset();
         Long start = files.isEmpty() ? afterFiles : files.firstKey();
-        // Earlier records were in a segment that was deleted on a full disk, unless a damaged journal was their only
-        // file.
+        // On a full disk, a consumed segment is deleted before its checkpoint is written, so records before the first
+        // file are not lost. If a damaged journal was the only file, they are.
         if (start != null && !(last == null && journalDamaged)) {
             passOver(settled.low(), start);
         }
@@ -164,12 +164,12 @@ final class PartitionRecovery {
         }
         miss(end, recordedEnd);
         segments.continueAt(Math.max(end, acknowledgedEnd));
-        // The next write replaces both files.
+        // Forget their read errors, because the next write replaces both files.
         unreadable.forget(directory.journal());
         unreadable.forget(directory.path().resolve(PartitionDirectory.SETTLED));
     }
 
-    /** The batches that an intact journal lacks were written to a segment, which was then deleted on a full disk. */
+    /** A gap in an intact journal is no loss: those batches went to a segment that was consumed and deleted. */
     private void passOverJournalGaps() {
         for (long offset : journaled.keySet()) {
             Long next = journaled.higherKey(offset);
@@ -238,7 +238,7 @@ final class PartitionRecovery {
         try {
             miss(segment.firstOffset(), segment.presentFrom());
             if (named.isRewritten() && !settledKnown) {
-                // Gaps in a compacted segment are presumed settled.
+                // Without a checkpoint, treat its gaps as settled: compaction omits only settled records.
                 segment.gaps().forEach(settled::add);
             }
             segments.adopt(segment);
