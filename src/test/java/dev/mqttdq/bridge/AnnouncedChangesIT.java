@@ -128,8 +128,8 @@ class AnnouncedChangesIT {
             case 5 -> limit + ", buffer_pool_size = 2";
             case 6 -> "queue.keep = latest";
             case 7 -> "queue.max_age = " + (random.nextBoolean() ? "1ms" : "1h");
-            case 8 -> "topic_interval_ms = 3000, topic_interval_by = sending";
-            case 9 -> "topic_interval_ms = " + (5 + random.nextInt(2_000)) + ", topic_interval_by = arrival";
+            case 8 -> "topic_interval_ms = 3000";
+            case 9 -> "topic_interval_ms = " + (5 + random.nextInt(2_000));
             case 10 -> "exclude_topic = \"" + name + "/" + random.nextInt(3) + "\"";
             case 11 -> "remote = other";
             default -> "queue.max_total_bytes = 1GB";

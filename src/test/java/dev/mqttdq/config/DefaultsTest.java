@@ -76,7 +76,6 @@ class DefaultsTest {
         assertThat(up.remote().ssl().verify()).isEqualTo(SslSettings.Verify.VERIFY_PEER);
         assertThat(up.remote().watchDrops()).isFalse();
         assertThat(up.remoteTopic("a/1")).isEqualTo("a/1");
-        assertThat(up.topicIntervalBy()).isEqualTo(BridgeSettings.IntervalBy.ARRIVAL);
         assertThat(configuration.local().sessionExpiry()).isEqualTo(Duration.ofDays(14));
         assertThat(configuration.local().watchDrops()).isTrue();
         assertThat(configuration.queues().declared().values()).noneMatch(MessageQueueSettings::lastValue);

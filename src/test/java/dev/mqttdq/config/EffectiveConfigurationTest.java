@@ -112,10 +112,10 @@ class EffectiveConfigurationTest {
         // These are shown only if set, and cannot be combined with the settings above.
         ConfigurationSources onDemand = ConfigurationSources.valid(
                 "unbatch = true, batch.listen_only = true,"
-                        + "subscriber_wait_s = 1, topic_interval_ms = 1, topic_interval_by = sending",
+                        + "subscriber_wait_s = 1",
                 "");
         assertThat(keys(EffectiveConfiguration.bridge(onDemand.configuration(), onDemand.bridge())))
-                .contains("unbatch", "batch.listen_only", "subscriber_wait_s", "topic_interval_by");
+                .contains("unbatch", "batch.listen_only", "subscriber_wait_s");
         assertThat(keys(EffectiveConfiguration.broker(configuration, bridge.remote())))
                 .containsExactlyElementsOf(keys(BrokerSettings.class).stream()
                         .filter(key -> !key.equals("ssl.bundle"))

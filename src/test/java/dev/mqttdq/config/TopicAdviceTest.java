@@ -145,7 +145,6 @@ class TopicAdviceTest {
             bridges.b.arrival_field = "a\\tb" | printable characters
             bridges.b { arrival_field = t, site = s } | move the readings to a one-way bridge without site
             bridges.b { arrival_field = t, unbatch = true } | set it at the senders instead
-            bridges.b.topic_interval_by = sending | no effect without topic_interval_ms
             bridges.b { subscriber_wait_s = 60, proto_ver = v4 } | subscriber_wait_s: must be 0 without proto_ver = v5
             bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 0 } | must be 0 with remote_qos = 0
             bridges.b { subscriber_wait_s = 60, proto_ver = v5, remote_qos = 2 } | must be 0 with remote_qos = 2

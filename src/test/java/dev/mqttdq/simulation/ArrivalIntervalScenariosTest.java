@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code topic_interval_by = arrival}. Each payload is the second in which it was published. */
+/** {@code topic_interval_ms}. Each payload is the second in which it was published. */
 @Tag("slow")
 @Tag("ci")
 class ArrivalIntervalScenariosTest {
@@ -26,7 +26,6 @@ class ArrivalIntervalScenariosTest {
     private static final String BY_ARRIVAL = """
             bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}", topic_interval_ms = 60000 }
             """;
-    private static final String BY_SENDING = BY_ARRIVAL + "bridges.up.topic_interval_by = sending\n";
     private static final List<String> TOPICS = List.of("a/1", "a/2", "a/3");
 
     private ScriptedSite site;
@@ -112,7 +111,7 @@ class ArrivalIntervalScenariosTest {
 
     @Test
     void theSettingAppliesToABacklogThatIsAlreadyQueued() {
-        site.start(BY_SENDING);
+        site.start(BY_ARRIVAL + "bridges.up.topic_interval_ms = 0");
 
         site.duringOutage(() -> {
             publishFor(20);
@@ -127,7 +126,7 @@ class ArrivalIntervalScenariosTest {
         site.start(BY_ARRIVAL);
         publishSeconds(10);
 
-        site.reload(BY_SENDING + "bridges.up.topic_interval_ms = 0");
+        site.reload(BY_ARRIVAL + "bridges.up.topic_interval_ms = 0");
         publishSeconds(2);
 
         assertThat(points("a/1")).containsExactly(0, 8, 10);

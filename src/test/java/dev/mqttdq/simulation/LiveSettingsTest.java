@@ -85,12 +85,6 @@ class LiveSettingsTest {
                 new Case("max_publish_rate = 1", () -> forward(20, 1).size() < 10);
             case "topicInterval" ->
                 new Case("topic_interval_ms = 1000", () -> forward(20, 1).size() == 2);
-            case "topicIntervalBy" ->
-                new Case("topic_interval_ms = 1000, topic_interval_by = sending", "topic_interval_by = arrival", () -> {
-                    int before = site.cloud.published("#").size();
-                    site.duringOutage(() -> IntStream.range(0, 5).forEach(index -> forward(1, 1)));
-                    return site.cloud.published("#").size() - before == 5;
-                });
             case "maxDelay" ->
                 new Case(
                         "batch { topic = batches, receipts = false }",

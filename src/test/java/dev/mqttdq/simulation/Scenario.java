@@ -518,7 +518,7 @@ final class Scenario {
             return "is_lastvalue = true, ";
         }
         return "proto_ver = v4, max_inflight = 32, keepalive_s = 60, connect_on_demand = false, pool_size = 4,"
-                + " buffer_pool_size = 4, topic_interval_by = sending, clientid_prefix = emqx-dq-" + nameOf(route)
+                + " buffer_pool_size = 4, clientid_prefix = emqx-dq-" + nameOf(route)
                 + "-, ";
     }
 
@@ -540,12 +540,11 @@ final class Scenario {
             return "";
         }
         String settings = fixed.get(route) + reloadable.get(route);
-        boolean byArrival = settings.contains("topic_interval_ms = 500") && settings.hashCode() % 3 != 0;
         boolean canWait = settings.contains("proto_ver = v5")
                 && !settings.matches(".*(batch\\.topic|unbatch|remote_qos = [02]|remote_retain = true).*");
         List<String> waits = canWait ? List.of("20", "auto") : List.of("0", "auto");
         String wait = waits.get(Math.floorMod(settings.hashCode() / 3, waits.size()));
-        return (byArrival ? ", topic_interval_by = arrival" : "") + ", subscriber_wait_s = " + wait;
+        return ", subscriber_wait_s = " + wait;
     }
 
     /** Derived like {@link #derivedRemoteSettings}, so a reload can switch it. */

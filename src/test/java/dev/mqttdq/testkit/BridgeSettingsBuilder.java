@@ -238,7 +238,7 @@ public final class BridgeSettingsBuilder {
                         Map.entry("ackTimeout", ackTimeout),
                         Map.entry("hangUpTimeout", hangUpTimeout),
                         Map.entry("topicInterval", topicInterval),
-                        Map.entry("topicIntervalBy", BridgeSettings.IntervalBy.SENDING),
+                        Map.entry("topicIntervalBy", BridgeSettings.BY_ARRIVAL),
                         Map.entry(
                                 "queue",
                                 TestSettings.of(StorageSettings.class, Map.of("baseDir", baseDir, "keep", keep)))));

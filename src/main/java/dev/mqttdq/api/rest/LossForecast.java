@@ -261,14 +261,9 @@ final class LossForecast implements ConfigurationListener {
     private Optional<String> ofInterval(BridgeSettings present, BridgeSettings next) {
         return onBacklog(present, DROPS)
                 .addIf(
-                        next.sendingInterval().compareTo(present.sendingInterval()) > 0,
+                        next.topicInterval().compareTo(present.topicInterval()) > 0,
                         "topic_interval_ms",
-                        // A backlog is read at once, so the first and the latest of each topic remain.
-                        stored -> stored.abovePerKey(2, ApplicationMessage::topic))
-                .addIf(
-                        next.arrivalInterval().compareTo(present.topicInterval()) > 0,
-                        "topic_interval_ms",
-                        stored -> stored.thinned(next.arrivalInterval(), clock))
+                        stored -> stored.thinned(next.topicInterval(), clock))
                 .describe();
     }
 

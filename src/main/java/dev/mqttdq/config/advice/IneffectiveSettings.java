@@ -78,7 +78,6 @@ final class IneffectiveSettings {
 
     private static final List<Rule<BridgeSettings>> OF_BRIDGE = List.of(
             new Rule<>("batch\\.(?!listen_only).*", bridge -> bridge.batch().isEnabled(), "batch.topic"),
-            new Rule<>("topic_interval_by", bridge -> !bridge.topicInterval().isZero(), "topic_interval_ms"),
             new Rule<>("arrival_(format|wrap)", bridge -> bridge.arrivalField() != null, "arrival_field"),
             new Rule<>(
                     "proto_fallback",

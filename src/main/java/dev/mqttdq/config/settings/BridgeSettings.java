@@ -81,10 +81,9 @@ import org.springframework.boot.context.properties.bind.Name;
  *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
  * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every
  *     two seconds. {@code auto} limits only a backlog, to twice the input rate and at least 200.
- * @param topicInterval Minimum interval in milliseconds between messages of one topic. The latest message is sent when
- *     the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
- * @param topicIntervalBy {@code arrival} measures {@code topic_interval_ms} between arrival times, so that a backlog
- *     keeps one message per topic and interval. {@code sending} keeps only the latest of each topic.
+ * @param topicInterval Keeps one message per topic and interval of arrival times, in milliseconds. The latest message
+ *     is sent when the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
+ * @param topicIntervalBy Has no effect. Only {@code arrival} is accepted.
  * @param maxHops Drops messages that were already forwarded this many times, counted in the user property
  *     {@code mqtt-dq-hops}. Stops loops between MQTT 5 brokers. 0 disables counting.
  * @param site Unique site name for bridging the same topics in both directions. Forwarded messages carry it in the user
@@ -151,7 +150,7 @@ public record BridgeSettings(
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
 
-        @Quiet @Live @DefaultValue("arrival") IntervalBy topicIntervalBy,
+        @Quiet @DefaultValue(BY_ARRIVAL) String topicIntervalBy,
         @DefaultValue("0") @Min(0) @Max(1_000) int maxHops,
         @Nullable String site,
         @Quiet @Live @DefaultValue("false") boolean arrivalProperty,
@@ -167,6 +166,9 @@ public record BridgeSettings(
         @Quiet @DefaultValue("false") boolean unbatch,
         BatchSettings batch,
         StorageSettings queue) {
+
+    /** The only value of the setting {@code topic_interval_by}. */
+    public static final String BY_ARRIVAL = "arrival";
 
     private static final String FIELD_NAME = "[^\\x00-\\x1f]{0,100}";
     private static final String FIELD_NAME_RULE = "must be a field name of up to 100 printable characters";
@@ -295,22 +297,6 @@ public record BridgeSettings(
                 filterTopic.all().stream().anyMatch(filter -> filter.value().contains(TopicHash.SPARKPLUG));
         boolean prefixed = unbatch || stripPrefix != null;
         return named || prefixed || filterTopic.deliversAnyOf(sparkplug);
-    }
-
-    /** The times between which {@code topic_interval_ms} is measured. */
-    public enum IntervalBy {
-        SENDING,
-        ARRIVAL
-    }
-
-    /** The minimum time between the sending of two messages of a topic; zero for none. */
-    public Duration sendingInterval() {
-        return topicIntervalBy == IntervalBy.SENDING ? topicInterval : Duration.ZERO;
-    }
-
-    /** The period of arrival times from which a topic keeps one message; zero to keep all. */
-    public Duration arrivalInterval() {
-        return topicIntervalBy == IntervalBy.ARRIVAL ? topicInterval : Duration.ZERO;
     }
 
     /** Whether each message of a topic needs its own millisecond. A topic interval drops the others anyway. */

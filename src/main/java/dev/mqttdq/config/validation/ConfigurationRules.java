@@ -128,6 +128,11 @@ public final class ConfigurationRules {
                     path + ".queue.keep_delivered",
                     "must be 0 with topic_interval_ms, which would drop most of a replay");
         }
+        if (!bridge.topicIntervalBy().equalsIgnoreCase(BridgeSettings.BY_ARRIVAL)) {
+            findings.mistake(
+                    path + ".topic_interval_by",
+                    "must be removed: topic_interval_ms is measured between arrival times. To send only the latest message of each topic after an outage, set queue.keep = latest");
+        }
         checkArrivalTime(bridge, path);
         checkSubscriberWait(bridge, path);
         TokenRules.check(bridge, path, findings);

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import java.util.function.Predicate;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.util.Comparator;
@@ -153,11 +154,12 @@ final class ArrivalIntervals {
         }
     }
 
-    /** Gives up the held message of a topic, if it has one. The action must return it to the store. */
-    void giveBack(String topic, Consumer<Held> action) {
-        Interval interval = byTopic.get(topic);
-        if (interval != null) {
-            release(interval, action.andThen(held -> interval.returnedOffset = held.offset));
+    /** Gives up the held messages of these topics. The action must return each to the store. */
+    void giveBack(Predicate<String> topics, Consumer<Held> action) {
+        for (Interval interval : byStart) {
+            if (interval.held != null && topics.test(interval.topic)) {
+                release(interval, action.andThen(held -> interval.returnedOffset = held.offset));
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import java.util.function.Consumer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.value.Profile;
@@ -31,7 +32,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of a partition that wait for a retry, a former partition or {@code topic_interval_ms}, while other topics
+ * The topics of a partition that wait for a retry, a subscriber or a former partition, while other topics
  * continue. Only offsets are kept; the messages are read again, in order, when their topic resumes. Belongs to the
  * connector's loop.
  *
@@ -58,7 +59,6 @@ final class ParkedTopics {
     private final AttemptHistory attempts;
     private final Set<Long> inflight;
     private final Predicate<String> heldBack;
-    private final TopicIntervals intervals = new TopicIntervals();
     private final TopicIntervals retainedIntervals = new TopicIntervals();
     private final Map<String, Parked> parked = new HashMap<>();
     private final Deque<StoredMessage> ready = new ArrayDeque<>();
@@ -75,7 +75,6 @@ final class ParkedTopics {
     /** The offsets of parked messages that are replayed or resent, and so must not replace an earlier one. */
     private final Set<Long> outOfOrder = new HashSet<>();
 
-    private final ArrivalIntervals arrivals = new ArrivalIntervals(this::dropHeld, this::sendHeld);
 
     private int parkedCount;
 
@@ -109,7 +108,7 @@ final class ParkedTopics {
 
     /** The messages held as offsets. */
     int waiting() {
-        return parkedCount + arrivals.size();
+        return parkedCount;
     }
 
     int size() {
@@ -137,14 +136,12 @@ final class ParkedTopics {
         return !ready.isEmpty();
     }
 
-    /** Whether any message waits for the remote rather than for its topic interval. */
-    boolean isBehind() {
-        return fetched > 0 || !parked.values().stream().allMatch(Parked::awaitsInterval);
+    boolean isEmpty() {
+        return parked.isEmpty();
     }
 
-    /** Ends all back-offs. A topic interval that has not passed begins a new delay. */
+    /** Ends all back-offs. */
     void endDelays() {
-        arrivals.endAll();
         List.copyOf(parked.values()).forEach(Parked::endDelay);
     }
 
@@ -175,11 +172,6 @@ final class ParkedTopics {
 
     /** Parks a message that may not be sent yet, and returns whether it did. */
     boolean parkIfBlocked(StoredMessage message) {
-        long arrivalInterval = settings.get().arrivalInterval().toMillis();
-        if (arrivalInterval > 0 && arrivals.hold(message, arrivalInterval)) {
-            memory.release(message.message().weight());
-            return true;
-        }
         String topic = message.message().topic();
         Parked blocked = parked.get(topic);
         if (blocked != null) {
@@ -192,7 +184,7 @@ final class ParkedTopics {
             }
             return true;
         }
-        long nanos = Math.max(attempts.untilRetry(message.offset(), loop.nanoTime()), untilInterval(topic));
+        long nanos = attempts.untilRetry(message.offset(), loop.nanoTime());
         // Parking ends a suspicion, so a suspect that waited for its own failed attempt would never be sent alone.
         if (!attempts.isSuspect(message.offset())) {
             nanos = Math.max(nanos, untilRetainable(message));
@@ -204,26 +196,12 @@ final class ParkedTopics {
         return waits;
     }
 
-    /** Whether a message waits for the end of an interval that is measured by arrival. */
-    boolean hasHeld() {
-        return arrivals.size() > 0;
-    }
-
-    /** Sends the held messages whose interval has ended. All stored messages must have been read. */
-    void endArrivalIntervals(long nowMillis) {
-        arrivals.caughtUp(nowMillis, settings.get().arrivalInterval().toMillis());
-    }
-
-    private void dropHeld(ArrivalIntervals.Held held) {
-        attempts.forget(held.offset());
-        queue.settle(held.offset(), Settlement.dropped(DropReason.TOPIC_INTERVAL));
-    }
-
-    private void sendHeld(ArrivalIntervals.Held held) {
-        Parked topic = parked.computeIfAbsent(held.topic(), Parked::new);
-        recallable.remove(topic);
-        topic.add(held.offset(), held.weight());
-        topic.resume();
+    /** Reads a dispatched message again, and sends it ahead of the later ones of its topic. */
+    void enqueue(String topic, long offset, int weight) {
+        Parked queued = parked.computeIfAbsent(topic, Parked::new);
+        recallable.remove(queued);
+        queued.add(offset, weight);
+        queued.resume();
     }
 
     private void recordIfOutOfOrder(StoredMessage message) {
@@ -239,12 +217,10 @@ final class ParkedTopics {
         parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);
     }
 
-    void startInterval(StoredMessage sent, long nowNanos) {
-        String topic = sent.message().topic();
-        intervals.sent(topic, settings.get().sendingInterval(), nowNanos);
+    void startRetainedInterval(StoredMessage sent, long nowNanos) {
         Duration interval = retainedInterval(sent);
         if (!interval.isZero()) {
-            retainedIntervals.sent(topic, interval, nowNanos);
+            retainedIntervals.sent(sent.message().topic(), interval, nowNanos);
         }
     }
 
@@ -259,14 +235,6 @@ final class ParkedTopics {
 
     private long untilRetainable(StoredMessage stored) {
         return retainedIntervals.remaining(stored.message().topic(), retainedInterval(stored), loop.nanoTime());
-    }
-
-    void cancelInterval(String topic) {
-        intervals.cancel(topic);
-    }
-
-    private long untilInterval(String topic) {
-        return intervals.remaining(topic, settings.get().sendingInterval(), loop.nanoTime());
     }
 
     /** A message no longer blocks its topic. */
@@ -297,18 +265,18 @@ final class ParkedTopics {
      * open.
      *
      * @param readAhead loses the messages of these topics, which must follow the deferred ones
+     * @param deferOthers defers the messages that another stage holds of the topics
      */
-    void recall(Deque<StoredMessage> readAhead) {
+    void recall(Deque<StoredMessage> readAhead, Consumer<Set<String>> deferOthers) {
         Set<String> topics = new HashSet<>();
         long from = NOT_DEFERRED;
         for (Parked free : recallable) {
             parked.remove(free.topic);
             topics.add(free.topic);
             from = Math.min(from, free.deferredFrom);
-            // The end of its interval must not let it overtake the deferred messages.
-            arrivals.giveBack(free.topic, held -> queue.defer(held.offset()));
         }
         recallable.clear();
+        deferOthers.accept(topics);
         for (Iterator<StoredMessage> messages = readAhead.iterator(); messages.hasNext(); ) {
             StoredMessage message = messages.next();
             if (topics.contains(message.message().topic())) {
@@ -329,7 +297,6 @@ final class ParkedTopics {
         due.clear();
         awaitingSlot.clear();
         outOfOrder.clear();
-        arrivals.rewound();
         recallable.clear();
         parkedCount = 0;
         fetched = 0;
@@ -350,9 +317,6 @@ final class ParkedTopics {
         private final int createdIn = generation;
         /** Ends the delay during which the topic is not sent; null if there is no delay. */
         private @Nullable Future<?> timer;
-        /** Whether the delay is only for the topic interval. */
-        private boolean forInterval;
-
         /** All messages of the topic from this offset on are deferred. */
         private long deferredFrom = NOT_DEFERRED;
 
@@ -390,14 +354,12 @@ final class ParkedTopics {
 
         private void keepLast() {
             boolean latest = settings.get().queue().keep() == Keep.LATEST;
-            while (waiting.size() > 1
-                    && !outOfOrder.contains(waiting.lastKey())
-                    && (latest || !settings.get().sendingInterval().isZero())) {
+            while (latest && waiting.size() > 1 && !outOfOrder.contains(waiting.lastKey())) {
                 long offset = waiting.pollFirstEntry().getKey();
                 outOfOrder.remove(offset);
                 parkedCount--;
                 attempts.forget(offset);
-                queue.settle(offset, Settlement.dropped(latest ? DropReason.REPLACED : DropReason.TOPIC_INTERVAL));
+                queue.settle(offset, Settlement.dropped(DropReason.REPLACED));
             }
         }
 
@@ -406,23 +368,14 @@ final class ParkedTopics {
             inRound.remove(offset);
             add(offset, weight);
             endRound();
-            delay(delay);
-        }
-
-        private void delay(Duration delay) {
             if (timer == null) {
                 timer = loop.schedule(delay, this::wakeUp);
-                forInterval = untilInterval(topic) > 0;
             }
         }
 
         private void wakeUp() {
             timer = null;
             resume();
-        }
-
-        boolean awaitsInterval() {
-            return timer != null && forInterval;
         }
 
         void endDelay() {
@@ -462,7 +415,6 @@ final class ParkedTopics {
                 return;
             }
             keepLast();
-            long nanos = untilInterval(topic);
             HangUp hangUp = attempts.hangUps().get(topic);
             awaitsFormer = heldBack.test(topic);
             if (awaitsFormer) {
@@ -472,8 +424,6 @@ final class ParkedTopics {
                 recallable.add(this);
             } else if (waiting.isEmpty()) {
                 parked.remove(topic);
-            } else if (nanos > 0) {
-                delay(Duration.ofNanos(nanos));
             } else if (hangUp != null && !hasSlot) {
                 awaitingSlot.put(slot, hangUp);
             } else {

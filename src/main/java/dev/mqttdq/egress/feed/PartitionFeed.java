@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.store.DropReason;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
@@ -31,7 +32,7 @@ import org.springframework.util.Assert;
 
 /**
  * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
- * except those of {@link ParkedTopics}. The disk is the source of truth: {@link #rewind} discards everything held here.
+ * except those of {@link ArrivalIntervals} and {@link ParkedTopics}. The disk is the source of truth: {@link #rewind} discards everything held here.
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.
@@ -66,6 +67,7 @@ public final class PartitionFeed {
     private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
     private final ParkedTopics parked;
+    private final ArrivalIntervals thinning = new ArrivalIntervals(this::dropThinned, this::sendThinned);
 
     // The state that survives a rewind.
     private final AttemptHistory attempts = new AttemptHistory();
@@ -156,12 +158,12 @@ public final class PartitionFeed {
 
     /** The number of messages that are read but not sent. */
     int backlog() {
-        return readAhead.size() + parked.size();
+        return readAhead.size() + thinning.size() + parked.size();
     }
 
     /** Whether any message waits for the remote rather than for its topic interval. */
     public boolean isBehind() {
-        if (hasNext() || parked.isBehind()) {
+        if (hasNext() || !parked.isEmpty()) {
             return true;
         }
         PartitionSnapshot stored = queue.snapshot();
@@ -179,13 +181,17 @@ public final class PartitionFeed {
     /** Whether nothing can be sent: all messages are parked, or so many that reading has stopped. */
     public boolean isExhausted() {
         PartitionSnapshot stored = queue.snapshot();
-        long heldBack = parked.waiting() + stored.deferred();
+        long heldBack = heldAsOffsets() + stored.deferred();
         return !hasNext() && !parked.needsRecall() && (isFull() || stored.buffered() + stored.dispatched() <= heldBack);
+    }
+
+    private int heldAsOffsets() {
+        return thinning.size() + parked.waiting();
     }
 
     private boolean isFull() {
         PartitionSnapshot stored = queue.snapshot();
-        return parked.waiting() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= gapLimit);
+        return heldAsOffsets() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= gapLimit);
     }
 
     /**
@@ -196,7 +202,7 @@ public final class PartitionFeed {
         if (lastPublished <= firstUnsendable) {
             return false;
         }
-        return parked.waiting() >= NEARLY_FULL * MAX_PARKED || queue.snapshot().gaps() >= NEARLY_FULL * MAX_GAPS;
+        return heldAsOffsets() >= NEARLY_FULL * MAX_PARKED || queue.snapshot().gaps() >= NEARLY_FULL * MAX_GAPS;
     }
 
     /** A backlog that drains reaches the limit long before their next retry would make room. */
@@ -217,6 +223,7 @@ public final class PartitionFeed {
         firstUnsendable = Long.MAX_VALUE;
         lastPublished = -1;
         attempts.endBackOffs(loop.nanoTime());
+        thinning.endAll();
         parked.endDelays();
     }
 
@@ -225,20 +232,39 @@ public final class PartitionFeed {
     }
 
     /**
-     * Ends the topic intervals that are measured by arrival. While a backlog is read, the arrival times of its messages
-     * do that instead.
+     * Ends the topic intervals that have passed. While a backlog is read, the arrival times of its messages do that
+     * instead.
      *
      * @param nowMillis by the message clock
      * @return whether a message still waits for the end of its interval
      */
     public boolean endArrivalIntervals(LongSupplier nowMillis) {
-        if (parked.hasHeld() && readAhead.isEmpty()) {
+        if (thinning.size() > 0 && readAhead.isEmpty()) {
             PartitionSnapshot stored = queue.snapshot();
             if (stored.buffered() <= stored.deferred()) {
-                parked.endArrivalIntervals(nowMillis.getAsLong());
+                thinning.caughtUp(nowMillis.getAsLong(), settings.get().topicInterval().toMillis());
             }
         }
-        return parked.hasHeld();
+        return thinning.size() > 0;
+    }
+
+    /** Returns whether the message waits for the end of its topic interval. */
+    private boolean thin(StoredMessage message) {
+        long interval = settings.get().topicInterval().toMillis();
+        boolean held = interval > 0 && thinning.hold(message, interval);
+        if (held) {
+            memory.release(weight(message));
+        }
+        return held;
+    }
+
+    private void dropThinned(ArrivalIntervals.Held held) {
+        attempts.forget(held.offset());
+        queue.settle(held.offset(), Settlement.dropped(DropReason.TOPIC_INTERVAL));
+    }
+
+    private void sendThinned(ArrivalIntervals.Held held) {
+        parked.enqueue(held.topic(), held.offset(), held.weight());
     }
 
     /** Reduces a number of messages to read if the recent ones were large. */
@@ -280,7 +306,8 @@ public final class PartitionFeed {
             if (requested == generation) {
                 polling = false;
                 recalling = false;
-                parked.recall(readAhead);
+                // The end of its interval must not let a message overtake the deferred ones.
+                parked.recall(readAhead, topics -> thinning.giveBack(topics::contains, held -> queue.defer(held.offset())));
                 wakeUp.run();
             }
         }));
@@ -315,7 +342,7 @@ public final class PartitionFeed {
     public @Nullable StoredMessage next() {
         StoredMessage message = parked.poll();
         if (message == null && !isHeadHeldBack()) {
-            while ((message = readAhead.poll()) != null && parked.parkIfBlocked(message)) {
+            while ((message = readAhead.poll()) != null && (thin(message) || parked.parkIfBlocked(message))) {
                 attempts.clearSuspect(message.offset());
             }
             if (message != null) {
@@ -464,7 +491,7 @@ public final class PartitionFeed {
 
     public void sent(StoredMessage message) {
         Assert.state(inflight.add(message.offset()), "a message is in flight twice");
-        parked.startInterval(message, loop.nanoTime());
+        parked.startRetainedInterval(message, loop.nanoTime());
     }
 
     /** Settles a message. The store learns of a published one only at the next {@link #recordPublished}. */
@@ -516,7 +543,6 @@ public final class PartitionFeed {
     /** Retries a rejected message after a delay, ahead of the later messages of its topic. */
     public void retryLater(StoredMessage message, Duration delay) {
         attempts.rejected(message.offset(), loop.nanoTime() + delay.toNanos());
-        parked.cancelInterval(message.message().topic());
         park(message, delay);
     }
 
@@ -538,7 +564,6 @@ public final class PartitionFeed {
         if (countsAsAttempt) {
             attempts.countAttempt(message.offset());
         }
-        parked.cancelInterval(message.message().topic());
         if (hangUp(message) != null) {
             park(message, Duration.ZERO);
         }
@@ -563,6 +588,7 @@ public final class PartitionFeed {
     /** Ignores pending reads and releases memory. */
     public void close() {
         generation++;
+        thinning.rewound();
         parked.clear();
         memory.clear();
     }
@@ -574,7 +600,7 @@ public final class PartitionFeed {
 
     /** Whether this feed needs a settlement before it can offer some of its messages. */
     public boolean awaitsSettlement() {
-        return parked.waiting() > 0 || isOutOfMemory() || blocksOthers();
+        return heldAsOffsets() > 0 || isOutOfMemory() || blocksOthers();
     }
 
     /** Whether messages wait on disk only for lack of memory. */

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * When each topic was last published, for {@code topic_interval_ms}. Beyond 50,000 topics the oldest entries are
+ * When each topic was last retained, for a provider that limits that. Beyond 50,000 topics the oldest entries are
  * evicted, and the next message of such a topic may be sent too early.
  *
  * <p>Belongs to the connector's loop.
@@ -40,8 +40,4 @@ public final class TopicIntervals {
         }
     }
 
-    /** The last message of the topic is not known to have arrived, so it starts no interval. */
-    public void cancel(String topic) {
-        sentAt.remove(topic);
-    }
 }

@@ -134,7 +134,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     private void endArrivalIntervals(PartitionFeed feed) {
         if (feed.endArrivalIntervals(context.runtime().messageClock()::millis)) {
-            long tenth = settings.arrivalInterval().toNanos() / 10;
+            long tenth = settings.topicInterval().toNanos() / 10;
             pump.runWithin(Duration.ofNanos(Math.max(tenth, MIN_INTERVAL_CHECK_NANOS)));
         }
     }

@@ -75,7 +75,7 @@ class ArrivalIntervalsTest {
         long held = store("t", 1);
         read(2);
 
-        intervals.giveBack("t", returned -> readUpTo = returned.offset() - 1);
+        intervals.giveBack("t"::equals, returned -> readUpTo = returned.offset() - 1);
         intervals.caughtUp(2 * INTERVAL, INTERVAL);
 
         assertThat(offsetsSent("t")).doesNotContain(held);

@@ -493,17 +493,14 @@ class PartitionFeedTest {
         assertThat(onLoop(feed::backlog)).isEqualTo(1);
         assertThat(onLoop(feed::isBehind)).isFalse();
 
-        run(feed::settingsChanged);
-        assertNothingToSend();
-        now.addAndGet(NEVER.toNanos());
-        run(feed::settingsChanged);
+        run(() -> feed.endArrivalIntervals(NEVER::toMillis));
         assertThat(take(1)).containsExactly("4a");
         append("a");
         assertNothingToSend();
     }
 
     @Test
-    void anUndeliveredMessageStartsNoTopicInterval() {
+    void anUndeliveredMessageIsSentAgainWithinItsTopicInterval() {
         settings = BridgeSettingsBuilder.to(1).topicInterval(NEVER).build(Path.of(""));
         append("a", "b");
         take(2);
