@@ -1,5 +1,6 @@
 package dev.mqttdq.egress;
 
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -109,11 +110,11 @@ public final class ConnectorPool {
                 BooleanSupplier isDeleted = () -> false;
                 if (age < generations.size() - 1) {
                     FormerPartition partition = new FormerPartition(
-                            queue, runtime.loop(), () -> onEach(Connector::formerPartitionsChanged));
+                            queue, OrderKey.coversAllTopics(settings.bufferPoolSize()), runtime.loop(), () -> onEach(Connector::formerPartitionsChanged));
                     former.add(partition);
                     isDeleted = partition::hasEnded;
                 }
-                byConnector.get(index % byConnector.size()).add(new Source(queue, predecessors, isDeleted));
+                byConnector.get(index % byConnector.size()).add(new Source(queue, OrderKey.coversAllTopics(partitions.size()), predecessors, isDeleted));
             }
         }
         return byConnector;

@@ -13,11 +13,16 @@ public final class PublishExchange {
     /** Whether PUBREL was sent, after which the PUBLISH must never be repeated. */
     public boolean released;
 
-    /**
-     * Whether the message keeps its order with the sender's earlier messages of all topics, and not only of its own.
-     * Set it alike for all messages of a sender, before publishing.
-     */
-    public boolean ordersAllTopics;
+    /** How long a message waits for a QoS 2 message of the same sender that has another order key. */
+    public enum CrossTopicWait {
+        NEVER,
+        /** Only while the waiting takes a small part of the time. */
+        WITHIN_BUDGET,
+        ALWAYS
+    }
+
+    /** Set it alike for all messages of a sender, before publishing. */
+    public CrossTopicWait crossTopicWait = CrossTopicWait.NEVER;
 
     public final Runnable onTransferred;
     /** Runs ahead of a successful result if the broker reports "No matching subscribers". */
@@ -54,7 +59,7 @@ public final class PublishExchange {
     public PublishExchange reportingOn(Executor thread) {
         PublishExchange copy = new PublishExchange(
                 () -> thread.execute(onTransferred), () -> thread.execute(onNoSubscribers), confirmsQos0);
-        copy.ordersAllTopics = ordersAllTopics;
+        copy.crossTopicWait = crossTopicWait;
         return copy;
     }
 }

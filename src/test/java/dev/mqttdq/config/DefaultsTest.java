@@ -175,7 +175,7 @@ class DefaultsTest {
             pool_size = 2               | 2 | 4
             buffer_pool_size = 8        | 4 | 8
             unbatch = true              | 4 | 4
-            queue.max_total_bytes = 1GB | 4 | 4
+            queue.max_total_bytes = 1GB | 1 | 1
             """)
     void commandsKeepTheirOrderAcrossTopics(String more, int connections, int partitions) {
         Configuration configuration = load(

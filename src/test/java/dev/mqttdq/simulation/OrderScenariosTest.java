@@ -65,6 +65,80 @@ class OrderScenariosTest {
     }
 
     @Test
+    void onASlowLinkOnePartitionWaitsForOtherTopicsOnlyWithinABudget() {
+        site.uplink = new Link(site.scheduler, site.cloud, ofMillis(150));
+        site.start(PLAIN + "bridges.up.buffer_pool_size = 1");
+
+        for (int index = 0; index < 640; index++) {
+            publish("a/" + index % 2, 1 + index % 2);
+            site.run(ofMillis(30));
+        }
+        site.run(ofSeconds(3));
+
+        assertThat(site.cloud.values("#")).hasSize(640);
+        assertThat(site.cloud.values("a/0").stream().map(Integer::valueOf)).isSorted();
+    }
+
+    @Test
+    void aBridgeToTheLocalBrokerAlwaysWaitsForQos2() {
+        site.start("bridges.down { source = cloud, remote = local, filter_topic = \"cmd/#\", max_publish_rate = 0 }");
+        List<String> commands = IntStream.range(0, 6_000).mapToObj(Integer::toString).toList();
+
+        for (int index = 0; index < commands.size(); index++) {
+            site.cloud.model.route(Publication.of("cmd/" + index % 2, commands.get(index), 1 + index % 2, false), null);
+        }
+        site.run();
+
+        assertThat(site.local.values("cmd/#")).isEqualTo(site.cloud.values("cmd/#")).hasSameSizeAs(commands);
+    }
+
+    @Test
+    void aLowerQosDoesNotOvertakeQos2OfItsEdgeNode() {
+        site.start(PLAIN);
+
+        site.duringOutage(() -> {
+            publish("spBv1.0/plant/NBIRTH/edge", 2);
+            publish("spBv1.0/plant/NDATA/edge", 0);
+        });
+
+        assertThat(site.cloud.values("#")).containsExactlyElementsOf(published);
+    }
+
+    @Test
+    void aRejectedSparkplugMessageHoldsBackItsEdgeNode() {
+        Restrictions acl = new Restrictions(site.scheduler);
+        site.cloud.model.policies.add(acl);
+        site.start(PLAIN);
+        acl.denies = topic -> topic.contains("NDEATH");
+        publish("spBv1.0/plant/NDEATH/edge", 1);
+        site.run(ofSeconds(1));
+
+        publish("spBv1.0/plant/NBIRTH/edge", 0);
+        site.run(ofSeconds(5));
+        acl.denies = topic -> false;
+        site.run();
+
+        assertThat(site.cloud.values("#")).containsExactlyElementsOf(published);
+    }
+
+    @Test
+    void aNewSinglePartitionOvertakesItsFormerPartitionsOnNoTopic() {
+        String single = PLAIN + "bridges.up { buffer_pool_size = 1, max_publish_rate = 50 }\n";
+        site.start(single.replace("bridges.up", "bridges.old"));
+        site.uplink.setState(Link.State.REFUSING);
+        IntStream.range(0, 500).forEach(index -> publish("a/old", 1));
+        site.run(ofSeconds(5));
+        site.reload(single + "bridges.up.renamed_from = old");
+        site.run();
+
+        publish("a/new", 1);
+        site.uplink.setState(Link.State.UP);
+        site.run();
+
+        assertThat(site.cloud.values("#")).containsExactlyElementsOf(published);
+    }
+
+    @Test
     void otherTopicsDoNotWaitForQos2() {
         site.uplink = new Link(site.scheduler, site.cloud, ofMillis(300));
         site.start(PLAIN + "bridges.up { pool_size = 1, max_inflight = 100 }");

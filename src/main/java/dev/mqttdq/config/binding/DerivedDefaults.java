@@ -208,14 +208,14 @@ final class DerivedDefaults {
 
     /**
      * Commands to different topics must keep their order, so a bridge to the local broker has one partition. Batches
-     * come from many sites, and a written limit counts per partition.
+     * come from many sites, and need no common order.
      *
      * @param counterpart the other of the two pool sizes
      */
     private static @Nullable String singleForCommands(Section bridge, String counterpart) {
         boolean unbatches = !Spellings.word(bridge.written.getOrDefault("unbatch", "false"), List.of())
                 .equals("false");
-        if (!bridge.remote().isLocal() || unbatches || bridge.written.containsKey("queue.max_total_bytes")) {
+        if (!bridge.remote().isLocal() || unbatches) {
             return null;
         }
         return bridge.written.getOrDefault(counterpart, 1).toString().equals("1") ? "1" : null;

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.settings;
 
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.Live;
 import dev.mqttdq.config.value.Outbound;
@@ -292,9 +293,9 @@ public record BridgeSettings(
 
     /** Whether the settings select topics that begin with Sparkplug's namespace, or name it after a prefix. */
     public boolean mayReceiveSparkplug() {
-        TopicFilter sparkplug = new TopicFilter(TopicHash.SPARKPLUG + "#");
+        TopicFilter sparkplug = new TopicFilter(OrderKey.SPARKPLUG + "#");
         boolean named =
-                filterTopic.all().stream().anyMatch(filter -> filter.value().contains(TopicHash.SPARKPLUG));
+                filterTopic.all().stream().anyMatch(filter -> filter.value().contains(OrderKey.SPARKPLUG));
         boolean prefixed = unbatch || stripPrefix != null;
         return named || prefixed || filterTopic.deliversAnyOf(sparkplug);
     }

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A partition from before a rename or a change of {@code buffer_pool_size}. Later partitions must not overtake it on
  * any topic. They wait for it entirely while it drains. Once it is stuck, it lists the topics that it still has, and
- * only those wait. It receives no new messages, so an outdated list is too long, but never too short.
+ * only those wait. If the order spans all topics, it is stuck only once all its messages are parked. It receives no new messages, so an outdated list is too long, but never too short.
  *
  * <p>Belongs to one loop of its bridge. Any thread may call {@link #isListed}, {@link #holds} and {@link #hasEnded}.
  */
@@ -39,10 +40,11 @@ public final class FormerPartition {
     private static final int MAX_TOPICS = 50_000;
 
     private final PartitionQueue queue;
+    private final boolean ordersAllTopics;
     private final SerialLoop loop;
     private final Runnable onChange;
 
-    /** Hash codes, to bound the memory; a collision only delays a topic. Null until the first scan. */
+    /** Hash codes of order keys, to bound the memory; a collision only delays a topic. Null until the first scan. */
     private volatile @Nullable Set<Integer> topics;
 
     private volatile boolean ended;
@@ -51,8 +53,9 @@ public final class FormerPartition {
     private long scannedMessages = -1;
 
     /** @param onChange runs when it holds fewer topics */
-    public FormerPartition(PartitionQueue queue, SerialLoop loop, Runnable onChange) {
+    public FormerPartition(PartitionQueue queue, boolean ordersAllTopics, SerialLoop loop, Runnable onChange) {
         this.queue = queue;
+        this.ordersAllTopics = ordersAllTopics;
         this.loop = loop;
         this.onChange = onChange;
     }
@@ -66,9 +69,9 @@ public final class FormerPartition {
         return topics != null;
     }
 
-    boolean holds(String topic) {
+    boolean holds(String orderKey) {
         Set<Integer> listed = topics;
-        return listed == null || listed.contains(topic.hashCode());
+        return listed == null || listed.contains(orderKey.hashCode());
     }
 
     /** Checks the partition from now on, and lists its topics whenever it is stuck with fewer messages. */
@@ -82,7 +85,9 @@ public final class FormerPartition {
             firstOffset = stored.firstOffset();
             advancedAtNanos = now;
         }
-        boolean stuck = stored.buffered() <= stored.deferred() || now - advancedAtNanos >= STUCK_NANOS;
+        boolean allRead = stored.buffered() <= stored.deferred();
+        boolean headStays = now - advancedAtNanos >= STUCK_NANOS;
+        boolean stuck = ordersAllTopics ? allRead && headStays : allRead || headStays;
         if (stuck && !stored.broken() && stored.messages() != scannedMessages) {
             scannedMessages = stored.messages();
             scan(0, new HashSet<>(), now);
@@ -106,7 +111,7 @@ public final class FormerPartition {
     }
 
     private void scanned(List<StoredMessage> page, Set<Integer> found, long startedAt) {
-        page.forEach(stored -> found.add(stored.message().topic().hashCode()));
+        page.forEach(stored -> found.add(OrderKey.of(stored.message().topic()).hashCode()));
         if (ended || found.size() > MAX_TOPICS) {
             loop.schedule(pauseAfterScan(startedAt), this::watch);
         } else if (page.isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.message.OrderKey;
 import java.util.function.Consumer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * The topics of a partition that wait for a retry, a subscriber or a former partition, while other topics
  * continue. Only offsets are kept; the messages are read again, in order, when their topic resumes. Belongs to the
  * connector's loop.
+ *
+ * <p>The topics of a Sparkplug edge node are parked as one. A single partition is not parked as a whole, although it
+ * has one order key: a denied topic would stop all others.
  *
  * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store,
  * and recalled once the parked messages of the topic are settled.
@@ -72,8 +76,11 @@ final class ParkedTopics {
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
 
-    /** The offsets of parked messages that are replayed or resent, and so must not replace an earlier one. */
-    private final Set<Long> outOfOrder = new HashSet<>();
+    /**
+     * The offsets of parked messages that must not replace an earlier one: they are replayed or resent, or are parked
+     * with other topics of their edge node.
+     */
+    private final Set<Long> replacingNone = new HashSet<>();
 
 
     private int parkedCount;
@@ -104,6 +111,11 @@ final class ParkedTopics {
         this.memory = memory;
         this.attempts = attempts;
         this.inflight = inflight;
+    }
+
+    /** The topic as which a message is parked. */
+    static String keyOf(StoredMessage message) {
+        return OrderKey.of(message.message().topic());
     }
 
     /** The messages held as offsets. */
@@ -172,10 +184,10 @@ final class ParkedTopics {
 
     /** Parks a message that may not be sent yet, and returns whether it did. */
     boolean parkIfBlocked(StoredMessage message) {
-        String topic = message.message().topic();
+        String topic = keyOf(message);
         Parked blocked = parked.get(topic);
         if (blocked != null) {
-            recordIfOutOfOrder(message);
+            recordIfReplacingNone(message);
             memory.release(message.message().weight());
             blocked.add(message.offset(), message.message().weight());
             // After an earlier recall, a message from before the deferred ones can arrive this late.
@@ -198,23 +210,27 @@ final class ParkedTopics {
 
     /** Reads a dispatched message again, and sends it ahead of the later ones of its topic. */
     void enqueue(String topic, long offset, int weight) {
-        Parked queued = parked.computeIfAbsent(topic, Parked::new);
+        if (OrderKey.isSparkplug(topic)) {
+            replacingNone.add(offset);
+        }
+        Parked queued = parked.computeIfAbsent(OrderKey.of(topic), Parked::new);
         recallable.remove(queued);
         queued.add(offset, weight);
         queued.resume();
     }
 
-    private void recordIfOutOfOrder(StoredMessage message) {
-        if (Append.isReplayed(message.key()) || Append.isResent(message.key())) {
-            outOfOrder.add(message.offset());
+    private void recordIfReplacingNone(StoredMessage message) {
+        boolean isOld = Append.isReplayed(message.key()) || Append.isResent(message.key());
+        if (isOld || OrderKey.isSparkplug(message.message().topic())) {
+            replacingNone.add(message.offset());
         }
     }
 
     void park(StoredMessage message, Duration delay) {
-        recordIfOutOfOrder(message);
+        recordIfReplacingNone(message);
         int weight = message.message().weight();
         memory.release(weight);
-        parked.computeIfAbsent(message.message().topic(), Parked::new).parkFor(message.offset(), weight, delay);
+        parked.computeIfAbsent(keyOf(message), Parked::new).parkFor(message.offset(), weight, delay);
     }
 
     void startRetainedInterval(StoredMessage sent, long nowNanos) {
@@ -239,10 +255,10 @@ final class ParkedTopics {
 
     /** A message no longer blocks its topic. */
     void removed(StoredMessage message) {
-        if (!outOfOrder.isEmpty()) {
-            outOfOrder.remove(message.offset());
+        if (!replacingNone.isEmpty()) {
+            replacingNone.remove(message.offset());
         }
-        Parked blocked = parked.get(message.message().topic());
+        Parked blocked = parked.isEmpty() ? null : parked.get(keyOf(message));
         if (blocked != null) {
             blocked.removed(message.offset());
         }
@@ -279,7 +295,7 @@ final class ParkedTopics {
         deferOthers.accept(topics);
         for (Iterator<StoredMessage> messages = readAhead.iterator(); messages.hasNext(); ) {
             StoredMessage message = messages.next();
-            if (topics.contains(message.message().topic())) {
+            if (topics.contains(keyOf(message))) {
                 messages.remove();
                 memory.release(message.message().weight());
                 queue.defer(message.offset());
@@ -296,7 +312,7 @@ final class ParkedTopics {
         parked.clear();
         due.clear();
         awaitingSlot.clear();
-        outOfOrder.clear();
+        replacingNone.clear();
         recallable.clear();
         parkedCount = 0;
         fetched = 0;
@@ -349,14 +365,15 @@ final class ParkedTopics {
 
         private void defer(long offset) {
             attempts.forget(offset);
+            replacingNone.remove(offset);
             queue.defer(offset);
         }
 
         private void keepLast() {
             boolean latest = settings.get().queue().keep() == Keep.LATEST;
-            while (latest && waiting.size() > 1 && !outOfOrder.contains(waiting.lastKey())) {
+            while (latest && waiting.size() > 1 && !replacingNone.contains(waiting.lastKey())) {
                 long offset = waiting.pollFirstEntry().getKey();
-                outOfOrder.remove(offset);
+                replacingNone.remove(offset);
                 parkedCount--;
                 attempts.forget(offset);
                 queue.settle(offset, Settlement.dropped(DropReason.REPLACED));

@@ -1,5 +1,8 @@
 package dev.mqttdq.egress.feed;
 
+import static dev.mqttdq.egress.feed.ParkedTopics.keyOf;
+
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
@@ -83,6 +86,7 @@ public final class PartitionFeed {
     /** Above {@link #MAX_GAPS} only if the partition had that many already; see {@link #parkUnsendable}. */
     private int gapLimit = MAX_GAPS;
 
+    private boolean ordersAllTopics;
     private List<FormerPartition> predecessors = List.of();
     /**
      * True from a rewind with messages until the next read. The store counts them as dispatched until it has rewound.
@@ -127,10 +131,16 @@ public final class PartitionFeed {
         return queue;
     }
 
-    /** Makes each topic wait for its messages in these partitions. Call it before the first read. */
-    PartitionFeed following(List<FormerPartition> former) {
-        predecessors = former;
+    /** Call it before the first read. */
+    PartitionFeed orderedAs(PartitionFeeds.Source source) {
+        ordersAllTopics = source.ordersAllTopics();
+        predecessors = source.predecessors();
         return this;
+    }
+
+    /** Whether all messages share one order key. */
+    public boolean ordersAllTopics() {
+        return ordersAllTopics;
     }
 
     void predecessorsChanged() {
@@ -153,7 +163,7 @@ public final class PartitionFeed {
         return !predecessors.isEmpty()
                 && settings.get().batch().isEnabled()
                 && !readAhead.isEmpty()
-                && isHeldBack(readAhead.element().message().topic());
+                && isHeldBack(keyOf(readAhead.element()));
     }
 
     /** The number of messages that are read but not sent. */
@@ -307,7 +317,7 @@ public final class PartitionFeed {
                 polling = false;
                 recalling = false;
                 // The end of its interval must not let a message overtake the deferred ones.
-                parked.recall(readAhead, topics -> thinning.giveBack(topics::contains, held -> queue.defer(held.offset())));
+                parked.recall(readAhead, keys -> thinning.giveBack(topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
                 wakeUp.run();
             }
         }));
@@ -354,13 +364,13 @@ public final class PartitionFeed {
 
     /** The last hang-up on the message's topic; null if there was none, or the remote has responded since. */
     public @Nullable HangUp hangUp(StoredMessage message) {
-        return attempts.hangUps().get(message.message().topic());
+        return attempts.hangUps().isEmpty() ? null : attempts.hangUps().get(keyOf(message));
     }
 
     /** Records a hang-up on the message's topic. Call it before the message's delivery completes. */
     public void hungUp(StoredMessage message, HangUp hangUp) {
-        attempts.hangUps().put(message.message().topic(), hangUp);
-        parked.endSlot(message.message().topic());
+        attempts.hangUps().put(keyOf(message), hangUp);
+        parked.endSlot(keyOf(message));
     }
 
     /** Whether the message is a suspect whose topic has not hung up. */
@@ -376,7 +386,7 @@ public final class PartitionFeed {
 
     /** The remote has responded to the message. Returns the hang-up that this ends, or null. */
     public @Nullable HangUp responded(StoredMessage message) {
-        return attempts.hangUps().remove(message.message().topic());
+        return attempts.hangUps().remove(keyOf(message));
     }
 
     public Collection<HangUp> hangUps() {
@@ -434,7 +444,7 @@ public final class PartitionFeed {
 
     /** The problem lasts until the remote accepts a message of this topic, or the message leaves the queue. */
     public void reportRejection(StoredMessage message, long sentAtNanos, DeliveryProblem problem) {
-        String topic = message.message().topic();
+        String topic = keyOf(message);
         Rejection earlier = rejections.get(topic);
         long sinceNanos = earlier == null ? loop.nanoTime() : earlier.sinceNanos;
         // With keep = latest or an expiry, each retry of a topic can be the first attempt of a newer message.
@@ -449,7 +459,7 @@ public final class PartitionFeed {
      * certain, so the problem is shown at once.
      */
     public void parkUnsendable(StoredMessage message, Duration delay, DeliveryProblem problem) {
-        String topic = message.message().topic();
+        String topic = keyOf(message);
         if (firstUnsendable == Long.MAX_VALUE) {
             // A start or an edit can find the gaps at their limit. Reading on adds none until a later message is
             // settled, and only its delivery can show that there are healthy topics.
@@ -465,7 +475,7 @@ public final class PartitionFeed {
 
     void endRejection(StoredMessage message) {
         if (!rejections.isEmpty()) {
-            rejections.remove(message.message().topic());
+            rejections.remove(keyOf(message));
         }
     }
 

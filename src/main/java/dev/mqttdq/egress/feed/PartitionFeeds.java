@@ -11,8 +11,11 @@ import java.util.function.Predicate;
 /** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
 public final class PartitionFeeds {
 
-    /** @param predecessors the partitions of earlier generations, which this one must not overtake on any topic */
-    public record Source(PartitionQueue queue, List<FormerPartition> predecessors, BooleanSupplier isDeleted) {}
+    /**
+     * @param ordersAllTopics whether all its messages share one order key
+     * @param predecessors the partitions of earlier generations, which this one must not overtake on any topic
+     */
+    public record Source(PartitionQueue queue, boolean ordersAllTopics, List<FormerPartition> predecessors, BooleanSupplier isDeleted) {}
 
     private final List<Source> sources;
     private List<PartitionFeed> feeds;
@@ -21,7 +24,7 @@ public final class PartitionFeeds {
     public PartitionFeeds(List<Source> partitions, Function<PartitionQueue, PartitionFeed> factory) {
         sources = new ArrayList<>(partitions);
         feeds = partitions.stream()
-                .map(source -> factory.apply(source.queue).following(source.predecessors))
+                .map(source -> factory.apply(source.queue).orderedAs(source))
                 .toList();
     }
 

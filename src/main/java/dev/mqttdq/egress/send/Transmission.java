@@ -1,5 +1,8 @@
 package dev.mqttdq.egress.send;
 
+import dev.mqttdq.mqtt.PublishExchange.CrossTopicWait;
+import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.egress.retry.PublishFailure;
@@ -45,12 +48,20 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         this.sender = sender;
         this.publish = publish;
         this.number = number;
-        exchange.ordersAllTopics = sender.settings.bufferPoolSize() == 1;
+        exchange.crossTopicWait = crossTopicWait(sender.settings);
         sender.window.add(publish);
         if (publish.retain()) {
             sender.link.countRetained(1);
         }
         sent = sender.link.send(publish.packetSize(), publish.qos(), sender.now());
+    }
+
+    /** Each wait takes a round trip, which is negligible only at the local broker. */
+    private static CrossTopicWait crossTopicWait(BridgeSettings settings) {
+        if (!OrderKey.coversAllTopics(settings.bufferPoolSize())) {
+            return CrossTopicWait.NEVER;
+        }
+        return settings.remote().isLocal() ? CrossTopicWait.ALWAYS : CrossTopicWait.WITHIN_BUDGET;
     }
 
     public final OutboundPublish publish() {

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.connection;
 
+import java.util.function.LongSupplier;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Qos;
@@ -29,17 +30,7 @@ public final class PublishWindow {
         private final Deque<WaitingPublish> waiting = new ArrayDeque<>();
         private int inflight;
 
-        /** The latest QoS 2 exchange in flight, by {@link WaitingPublish#orderKey}. */
-        private final Map<String, PublishExchange> lastQos2 = new HashMap<>();
-
-        /** A broker may pass a QoS 2 message on only at its PUBREL. Until then, a lower QoS would overtake it. */
-        private boolean wouldOvertake(WaitingPublish next) {
-            if (lastQos2.isEmpty() || next.publish.qos() == Qos.EXACTLY_ONCE) {
-                return false;
-            }
-            PublishExchange earlier = lastQos2.get(next.orderKey());
-            return earlier != null && !earlier.released;
-        }
+        private final Qos2Order order = new Qos2Order();
 
         public int inflight() {
             return inflight;
@@ -53,6 +44,7 @@ public final class PublishWindow {
 
     private final OutboundHandler outbound;
     private final EventExecutor thread;
+    private final LongSupplier nanoTime;
     private final int receiveMaximum;
     private final int maxQos2;
     private final RateLimit rate;
@@ -86,6 +78,7 @@ public final class PublishWindow {
             OutboundHandler outbound, EventExecutor thread, Connack limits, int perSecond, @Nullable Profile provider) {
         this.outbound = outbound;
         this.thread = thread;
+        nanoTime = thread.ticker()::nanoTime;
         receiveMaximum = limits.receiveMaximum();
         maxQos2 = limits.maximumOpenQos2();
         rate = new RateLimit(perSecond);
@@ -163,7 +156,7 @@ public final class PublishWindow {
         while (!rateLimited && skipped < roundRobin.size()) {
             Sender sender = roundRobin.element();
             WaitingPublish next = sender.waiting.element();
-            if (sender.wouldOvertake(next)) {
+            if (sender.order.holdsBack(next.publish, next.exchange, nanoTime)) {
                 roundRobin.add(roundRobin.remove());
                 skipped++;
                 continue;
@@ -236,9 +229,9 @@ public final class PublishWindow {
         if (qos == Qos.EXACTLY_ONCE) {
             qos2 += change;
             if (change > 0) {
-                message.sender.lastQos2.put(message.orderKey(), message.exchange);
+                message.sender.order.sent(message.publish, message.exchange);
             } else {
-                message.sender.lastQos2.remove(message.orderKey(), message.exchange);
+                message.sender.order.completed(message.publish, message.exchange);
             }
         }
     }
@@ -249,11 +242,5 @@ public final class PublishWindow {
             PublishExchange exchange,
             long bytes,
             boolean alone,
-            Consumer<@Nullable RemoteException> result) {
-
-        /** Messages with the same key keep their order at the broker, whatever their QoS. No topic is empty. */
-        String orderKey() {
-            return exchange.ordersAllTopics ? "" : publish.topic();
-        }
-    }
+            Consumer<@Nullable RemoteException> result) {}
 }

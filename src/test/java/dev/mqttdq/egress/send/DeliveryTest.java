@@ -69,7 +69,7 @@ class DeliveryTest {
     private final MemoryQueue deadLetters = new MemoryQueue();
     private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, network.held(), () -> settings);
     private final PartitionFeeds feeds =
-            new PartitionFeeds(List.of(new PartitionFeeds.Source(queue, List.of(), () -> false)), any -> feed);
+            new PartitionFeeds(List.of(new PartitionFeeds.Source(queue, false, List.of(), () -> false)), any -> feed);
 
     private final ConnectorContext context = new ConnectorContext(
             new ClientRuntime(loop, network, () -> Instant.EPOCH),
