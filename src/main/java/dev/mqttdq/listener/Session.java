@@ -264,7 +264,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         }
         Will due = takeWill();
         if (due != null) {
-            publish(due.message, due.memory, false);
+            publishes.addWill(due.message, due.memory, isAllowed(due.message.topic()));
             publishes.flush();
         }
     }

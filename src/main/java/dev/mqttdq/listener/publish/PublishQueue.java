@@ -9,11 +9,14 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -144,12 +147,22 @@ public final class PublishQueue {
      *     again
      */
     public Publication add(InboundPublish publish, Reservation memory, boolean allowed, boolean closesIfRefused) {
-        QueuedPublish entry = new QueuedPublish(publish, memory, nextSequence++, loop.nanoTime(), closesIfRefused);
+        return add(new QueuedPublish(publish, memory, nextSequence++, loop.nanoTime(), closesIfRefused), allowed);
+    }
+
+    /** Like {@link #add}, for the will of a connection. */
+    public void addWill(InboundPublish will, Reservation memory, boolean allowed) {
+        QueuedPublish entry = new QueuedPublish(will, memory, nextSequence++, loop.nanoTime(), false);
+        entry.isWill = true;
+        add(entry, allowed);
+    }
+
+    private Publication add(QueuedPublish entry, boolean allowed) {
         unstored++;
         if (isBehindRefusal(entry)) {
             fail(entry);
         } else if (allowed) {
-            memory.decoded(publish.message(0).weight());
+            entry.memory.decoded(entry.publish.message(0).weight());
             waiting.add(entry);
         } else {
             refuse(entry, PublishRefusal.DENIED);
@@ -398,12 +411,33 @@ public final class PublishQueue {
             }
         }
         if (failure != null && needsResend) {
-            // They must not overtake the failed messages, which the client sends again.
-            failWaiting(QueuedPublish::willBeResent);
+            failOvertakers(batch);
             owner.requestResend(destination + " did not store its messages: " + failure.getMessage());
         }
         batchesInFlight--;
         flush();
+    }
+
+    /**
+     * Fails the waiting messages that would overtake the failed ones, which the client sends again. A QoS 0 message
+     * among them is lost, as it is at a broker whose connection breaks at the first failed message.
+     */
+    private void failOvertakers(List<QueuedPublish> failed) {
+        Set<Destination> awaitingResends = new HashSet<>();
+        failed.stream()
+                .filter(QueuedPublish::willBeResent)
+                .forEach(entry -> awaitingResends.addAll(destinations(entry.publish.topic())));
+        Set<QueuedPublish> overtakers = new HashSet<>();
+        for (QueuedPublish entry : waiting) {
+            List<Destination> destinations = destinations(entry.publish.topic());
+            if (entry.willBeResent()) {
+                awaitingResends.addAll(destinations);
+                overtakers.add(entry);
+            } else if (!entry.isWill && !Collections.disjoint(awaitingResends, destinations)) {
+                overtakers.add(entry);
+            }
+        }
+        failWaiting(overtakers::contains);
     }
 
     /**

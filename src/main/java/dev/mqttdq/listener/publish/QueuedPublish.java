@@ -12,6 +12,7 @@ final class QueuedPublish {
     final long sequence;
     final long arrivedAtNanos;
     final boolean closesIfRefused;
+    boolean isWill;
     int destinationsLeft;
     boolean accepted;
     boolean failed;

@@ -137,7 +137,6 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         assertThat(routing.a.texts()).containsExactly("ab/1", "a/2");
     }
 
-    /** The QoS 0 message cannot be sent again, so it is stored ahead of them. The manual lists that limit. */
     @Test
     void aLateFailureOfAnOldConnectionAlsoFailsTheWaitingResends() {
         CompletableFuture<BitSet> firstWrite = routing.a.stall();
@@ -148,13 +147,28 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         firstWrite.completeExceptionally(new IllegalStateException("stopped"));
         runTasks();
         Publication resent = publish("a/1", 1, false);
-        publish("a/3", 0, false);
+        Publication qos0 = publish("a/3", 0, false);
 
         secondWrite.completeExceptionally(new IllegalStateException("stopped"));
         runTasks();
 
-        assertThat(List.of(resent.outcome(), second.outcome())).containsOnly(Outcome.FAILED);
-        assertThat(routing.a.texts()).containsExactly("a/3");
+        assertThat(List.of(resent.outcome(), second.outcome(), qos0.outcome())).containsOnly(Outcome.FAILED);
+        assertThat(routing.a.texts()).isEmpty();
+    }
+
+    @Test
+    void aFailedWriteKeepsTheWillAndTheQos0MessagesOfOtherDestinations() {
+        CompletableFuture<BitSet> write = routing.a.stall();
+        publish("a/1", 1, false);
+        routing.a = new FakeRouting.Store();
+        publish("b/2", 0, false);
+        queue.addWill(message("a/will", 0), budget.reserveWill(routing.destinations("a/will"), 10), true);
+
+        write.completeExceptionally(new IllegalStateException("stopped"));
+        runTasks();
+
+        assertThat(routing.b.texts()).containsExactly("b/2");
+        assertThat(routing.a.texts()).containsExactly("a/will");
     }
 
     @ParameterizedTest
