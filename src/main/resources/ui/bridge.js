@@ -132,7 +132,8 @@ function Counters({bridge, direct, active}) {
       evicting ? 'the oldest were dropped' : deadLettered > 0 && `${count(deadLettered)} since start`, bridge.dead_letters > 0],
     ['Backlog', count(waiting(bridge)), false,
       bridge.drained_at ? `drained in ${distance(bridge.drained_at)}` : bridge.full_at && `${bridge.full_cause ?? 'queue'} full in ${distance(bridge.full_at)}`],
-    ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none'],
+    ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none', false,
+      bridge.oldest_age_ms > 0 && bridge.sent_first > 0 && `${count(bridge.sent_first)} newer sent first`],
     direct ? ['Listener', bridge.local_connected ? 'open' : 'closed', !bridge.local_connected]
       : [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
   ];

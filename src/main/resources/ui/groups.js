@@ -16,7 +16,7 @@ const BRIDGE = {
   },
   groups: [
     ['Enabling and renaming', /^(enable|renamed_from)$/],
-    ['Topics and messages', /^(exclude_topic|strip_prefix|remote_retain|restore_retained|topic_interval_.*|max_hops|site)$/],
+    ['Topics and messages', /^(exclude_topic|strip_prefix|remote_retain|restore_retained|live_first|topic_interval_.*|max_hops|site)$/],
     ['Arrival time', /^arrival_/],
     ['Connection', /^(proto_.*|clientid_prefix|keepalive_s|pool_size|remote_session|connect_on_demand)$/],
     ['Throughput and retries', /^(max_inflight|priority|max_publish_.*|subscriber_wait_s|.*_timeout_m?s)$/],

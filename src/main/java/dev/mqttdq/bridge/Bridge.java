@@ -9,9 +9,10 @@ import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.egress.retry.StoredSubscribers;
+import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.IngressAdapter;
@@ -25,7 +26,7 @@ import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.store.Append;
@@ -73,7 +74,7 @@ final class Bridge implements RunningUnit {
 
     private final InboundFlow inbound;
     private final OutboundFlow outbound;
-    private final StoredSubscribers subscribers;
+    private final RemoteHistory remoteHistory;
 
     /** Null unless the bridge receives batches. */
     private final @Nullable Unbatcher unbatcher;
@@ -134,8 +135,8 @@ final class Bridge implements RunningUnit {
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
         Consumer<StoredMessage> published = replays == null ? stored -> {} : replays::published;
-        subscribers = new StoredSubscribers(
-                settings, context.engine().catalog(), context.blockingTasks(), context.nanoTime());
+        remoteHistory =
+                new RemoteHistory(settings, context.engine().catalog(), context.blockingTasks(), context.nanoTime());
         outbound = new OutboundFlow(
                 settings,
                 partitions,
@@ -149,7 +150,7 @@ final class Bridge implements RunningUnit {
                         context.sources().gateTo(now.remote()),
                         context.systemClock(),
                         published,
-                        subscribers.at(now.remote()),
+                        remoteHistory.at(now.remote()),
                         this::excludes));
         inbound = new InboundFlow(
                 name,
@@ -221,11 +222,15 @@ final class Bridge implements RunningUnit {
             unbatcher.follow(ingress.move());
             unbatcher.start();
         }
+        counters.source()
+                .absence()
+                .started(
+                        AgeClock.downtime(context.messageClock()),
+                        context.nanoTime().getAsLong());
         connectors().start();
         inbound.start();
         ingressLoop.repeat(
-                StoredSubscribers.CHECK,
-                () -> subscribers.saveIfDue(connectors().isConnected()));
+                RemoteHistory.CHECK, () -> remoteHistory.saveIfDue(connectors().isConnected()));
         if (replays != null) {
             replays.watchSpace();
         }
@@ -331,7 +336,13 @@ final class Bridge implements RunningUnit {
                 .filter(connector -> connector.problem() != null)
                 .findFirst()
                 .map(connector -> (connector.connected() ? "" : "remote not connected: ") + connector.problem())
-                .orElse("the remote has not acknowledged all messages yet");
+                .orElseGet(this::whySlow);
+    }
+
+    private String whySlow() {
+        return connectors().flow().bottleneck() == Bottleneck.RATE_LIMIT
+                ? "a rate limit holds the messages back; see max_publish_rate and the remote's max_bytes_per_second"
+                : "the remote has not acknowledged all messages yet";
     }
 
     @Override
@@ -357,7 +368,7 @@ final class Bridge implements RunningUnit {
             if (unbatcher != null) {
                 unbatcher.stop();
             }
-            subscribers.save();
+            remoteHistory.save();
         } finally {
             partitions.close();
             ingressLoop.close();
@@ -378,7 +389,7 @@ final class Bridge implements RunningUnit {
     @Override
     public PartitionQueue partitionOf(String topic) {
         List<PartitionQueue> present = partitions.present();
-        return present.get(TopicHash.partition(topic, present.size()));
+        return present.get(OrderKey.partition(topic, present.size()));
     }
 
     @Override
@@ -403,7 +414,7 @@ final class Bridge implements RunningUnit {
     /** Stores a message that does not come from the source. */
     void append(ApplicationMessage message, String key, AppendListener listener) {
         List<PartitionQueue> present = partitions.present();
-        int partition = TopicHash.partition(message.topic(), present.size());
+        int partition = OrderKey.partition(message.topic(), present.size());
         present.get(partition).append(message, StreamKeys.withStream(key, streamOf(partition)), listener);
     }
 

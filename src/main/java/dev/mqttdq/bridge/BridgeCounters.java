@@ -14,14 +14,15 @@ import dev.mqttdq.bridge.status.PublishRateWatch;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
-import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -74,6 +76,7 @@ final class BridgeCounters {
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder exhaustedByCloses = new LongAdder();
     private final LongAdder noSubscribers = new LongAdder();
+    private final LongAdder sentFirst = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final DeliveryTap tap = new DeliveryTap();
     private final AtomicReference<BatchStats> batches = new AtomicReference<>(BatchStats.NONE);
@@ -87,6 +90,7 @@ final class BridgeCounters {
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
+    private volatile OptionalLong drainDeadline = OptionalLong.empty();
     private volatile long setAside;
 
     BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime) {
@@ -153,6 +157,11 @@ final class BridgeCounters {
         publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);
     }
 
+    /** @param deadlineNanos of a scale-down; empty once that is cancelled */
+    void drainBy(OptionalLong deadlineNanos) {
+        drainDeadline = deadlineNanos;
+    }
+
     DeliveryTap tap() {
         return tap;
     }
@@ -208,7 +217,7 @@ final class BridgeCounters {
             SendGate gate,
             InstantSource systemClock,
             Consumer<StoredMessage> delivered,
-            SubscribedTopics subscribedTopics,
+            RemoteHistory.Server remote,
             Predicate<String> excluded) {
         return new SendingContext(
                 retries,
@@ -225,8 +234,9 @@ final class BridgeCounters {
                 delivered,
                 (message, added) -> countArrivalField(message, added, settings.get()),
                 retainedOrder,
-                received::sum,
-                subscribedTopics,
+                new DrainPace.Inputs(received::sum, source.absence(), remote.paceFactor(), () -> drainDeadline),
+                sentFirst,
+                remote.topics(),
                 excluded);
     }
 
@@ -282,7 +292,8 @@ final class BridgeCounters {
                         retries,
                         arrivalFields.skippedTotal(),
                         noSubscribers.sum(),
-                        setAside),
+                        setAside,
+                        sentFirst.sum()),
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),

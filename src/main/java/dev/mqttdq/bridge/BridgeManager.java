@@ -9,8 +9,8 @@ import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.QueueContents;
-import dev.mqttdq.egress.retry.StoredSubscribers;
 import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.LifecycleManager;
@@ -106,6 +106,14 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 removed.forEach(bridge::keepPauseOf);
                 add(bridge);
             }
+        }
+    }
+
+    @Override
+    public void finishBy(long deadlineNanos) {
+        // With shared storage, a drain sends nothing: the next owner continues.
+        if (!remains().isEmpty()) {
+            all().values().forEach(bridge -> bridge.finishBy(deadlineNanos));
         }
     }
 
@@ -478,7 +486,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
             new StoredSelections(context.engine().catalog()).delete(bridge);
             copies.forget(bridge);
             new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
-            StoredSubscribers.delete(context.engine().catalog(), bridge);
+            RemoteHistory.delete(context.engine().catalog(), bridge);
             PositionStore.delete(context.engine().catalog(), bridge);
         }
     }

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -193,10 +194,15 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     @Override
     protected void stay() {
         super.stay();
+        counters.drainBy(OptionalLong.empty());
         Bridge running = running();
         if (running != null) {
             running.stay();
         }
+    }
+
+    void finishBy(long deadlineNanos) {
+        counters.drainBy(OptionalLong.of(deadlineNanos));
     }
 
     DeliveryTap tap() {

@@ -3,10 +3,10 @@ package dev.mqttdq.config;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.message.TopicTemplate;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -117,7 +117,7 @@ public record Route(
     }
 
     private static Route of(Configuration configuration, BridgeSettings bridge, String filter, String topic) {
-        int partition = TopicHash.partition(topic, bridge.bufferPoolSize());
+        int partition = OrderKey.partition(topic, bridge.bufferPoolSize());
         String onWire = onWire(bridge, topic);
         String remoteTopic = bridge.remoteTopic(topic);
         String problem = problemOf(bridge.remoteTopic(), bridge.stripped(topic));

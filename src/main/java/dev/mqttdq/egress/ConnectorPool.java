@@ -1,6 +1,5 @@
 package dev.mqttdq.egress;
 
-import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -11,11 +10,13 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.egress.flow.PaceFactor.Sending;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.RenewedFiles;
@@ -80,7 +81,7 @@ public final class ConnectorPool {
         rate = new AtomicReference<>(new RateLimit(settings.fixedPublishRate()));
         List<PartitionQueue> partitions =
                 generations.stream().flatMap(List::stream).toList();
-        pace = new DrainPace(partitions, sending.received(), runtime.messageClock(), nanoTime.getAsLong());
+        pace = new DrainPace(partitions, sending.pace(), runtime.messageClock(), nanoTime.getAsLong());
         ConnectorContext context = new ConnectorContext(
                 runtime,
                 outbound,
@@ -110,11 +111,16 @@ public final class ConnectorPool {
                 BooleanSupplier isDeleted = () -> false;
                 if (age < generations.size() - 1) {
                     FormerPartition partition = new FormerPartition(
-                            queue, OrderKey.coversAllTopics(settings.bufferPoolSize()), runtime.loop(), () -> onEach(Connector::formerPartitionsChanged));
+                            queue,
+                            OrderKey.coversAllTopics(settings.bufferPoolSize()),
+                            runtime.loop(),
+                            () -> onEach(Connector::formerPartitionsChanged));
                     former.add(partition);
                     isDeleted = partition::hasEnded;
                 }
-                byConnector.get(index % byConnector.size()).add(new Source(queue, OrderKey.coversAllTopics(partitions.size()), predecessors, isDeleted));
+                byConnector
+                        .get(index % byConnector.size())
+                        .add(new Source(queue, OrderKey.coversAllTopics(partitions.size()), predecessors, isDeleted));
             }
         }
         return byConnector;
@@ -141,13 +147,20 @@ public final class ConnectorPool {
             });
         }
         runtime.loop()
-                .repeat(
-                        PACE_SAMPLE,
-                        () -> pace.sample(
-                                flow().bottleneck() != Bottleneck.NONE,
-                                runtime.loop().nanoTime()));
+                .repeat(PACE_SAMPLE, () -> pace.sample(sending(), runtime.loop().nanoTime()));
         onEach(Connector::start);
         former.forEach(partition -> runtime.loop().execute(partition::watch));
+    }
+
+    private Sending sending() {
+        FlowStats flow = flow();
+        if (!isConnected()) {
+            return Sending.DISCONNECTED;
+        }
+        if (flow.pace() != null) {
+            return Sending.PACED;
+        }
+        return flow.bottleneck() == Bottleneck.NONE ? Sending.CAUGHT_UP : Sending.LIMITED;
     }
 
     /** These former partitions are empty and deleted. */

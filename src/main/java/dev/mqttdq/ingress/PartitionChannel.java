@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress;
 
 import dev.mqttdq.message.ApplicationMessage;
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionQueue;
@@ -96,7 +96,7 @@ public final class PartitionChannel extends AbstractMessageChannel {
     }
 
     private boolean isOwn(Arrival arrival) {
-        return TopicHash.partition(arrival.message().topic(), partitions) == index;
+        return OrderKey.partition(arrival.message().topic(), partitions) == index;
     }
 
     @Override

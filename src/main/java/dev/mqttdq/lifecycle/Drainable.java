@@ -20,6 +20,9 @@ public interface Drainable {
      */
     void drain();
 
+    /** Delivery should end by this time, even if that needs more than the usual pace. */
+    default void finishBy(long deadlineNanos) {}
+
     /** Whether any is not draining, as before {@link #drain} or after a resume. */
     boolean isServing();
 

@@ -52,6 +52,7 @@ public class ScaleDown implements AutoCloseable {
         parts.forEach(Drainable::drain);
         if (!joins) {
             deadlineNanos = nanoTime.getAsLong() + deadline.toNanos();
+            parts.forEach(part -> part.finishBy(deadlineNanos));
             asked = true;
             log.info("Drain started, with a timeout of {} s", deadline.toSeconds());
             watch.execute(this::checkProgress);

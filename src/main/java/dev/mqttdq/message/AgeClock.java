@@ -1,5 +1,6 @@
 package dev.mqttdq.message;
 
+import java.time.Duration;
 import java.time.InstantSource;
 
 /**
@@ -23,6 +24,9 @@ public interface AgeClock extends InstantSource {
     /** Whether the system clock is before the build date or a time that it has had, and has not been set since. */
     boolean isBehind();
 
+    /** The time between the last write of the previous run and the start of this one; zero for the first run. */
+    Duration downtime();
+
     /** Any other clock has no corrections. */
     static long corrected(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.corrected(stamp) : stamp;
@@ -34,6 +38,10 @@ public interface AgeClock extends InstantSource {
 
     static long originalTime(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.originalTime(stamp) : stamp;
+    }
+
+    static Duration downtime(InstantSource clock) {
+        return clock instanceof AgeClock correcting ? correcting.downtime() : Duration.ZERO;
     }
 
     static boolean isBehind(InstantSource clock) {

@@ -108,6 +108,21 @@ public interface PartitionQueue extends AutoCloseable {
     /** Like {@link #poll}, but only for the requested groups. One of each kind may be open. */
     void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
 
+    /**
+     * Keeps track of a bridge's backlog until {@link #endScan}, and sets which of its messages go ahead. The first call
+     * reads the backlog in the background; the result covers what has been read so far. Fails as {@link #browse} does.
+     */
+    CompletableFuture<BacklogExpiry> scan(Overtaking overtaking);
+
+    void endScan();
+
+    /**
+     * Like {@link #poll}, but only for the messages that go ahead of older ones; see {@link #scan}. One of each kind may
+     * be open. Earlier messages of the same topic may already be dispatched through {@link #poll}, so the reader must
+     * send those first to keep the order.
+     */
+    void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
+
     /** Sets whether {@link #pollGroups} serves a group, which need not have messages yet. */
     void requestGroup(String group, boolean requested);
 
@@ -169,7 +184,7 @@ public interface PartitionQueue extends AutoCloseable {
      */
     CompletableFuture<Long> countOverflow(long maxTotalBytes);
 
-    /** Withdraws the open poll, if any. The callback runs after the listener of every poll that was served before. */
+    /** Withdraws the open {@link #poll} and {@link #pollAhead}. The callback runs after the listener of every poll that was served before. */
     void withdrawPoll(Runnable withdrawn);
 
     /** Makes all dispatched, unsettled messages due again, in order, before all others. */

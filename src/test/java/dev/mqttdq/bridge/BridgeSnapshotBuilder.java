@@ -236,7 +236,7 @@ public final class BridgeSnapshotBuilder {
                 enabled,
                 paused,
                 new MessageCounts(
-                        counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0, 0, 0),
+                        counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0, 0, 0, 0),
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false, false, evictedDeadLetters),

@@ -101,6 +101,7 @@ class EffectiveConfigurationTest {
                                         "unbatch",
                                         "deadline",
                                         "subscriber_wait_s",
+                                        "live_first",
                                         "topic_interval_by",
                                         "arrival_field",
                                         "arrival_format",
@@ -110,10 +111,8 @@ class EffectiveConfigurationTest {
                                 .contains(key))
                         .toList());
         // These are shown only if set, and cannot be combined with the settings above.
-        ConfigurationSources onDemand = ConfigurationSources.valid(
-                "unbatch = true, batch.listen_only = true,"
-                        + "subscriber_wait_s = 1",
-                "");
+        ConfigurationSources onDemand =
+                ConfigurationSources.valid("unbatch = true, batch.listen_only = true," + "subscriber_wait_s = 1", "");
         assertThat(keys(EffectiveConfiguration.bridge(onDemand.configuration(), onDemand.bridge())))
                 .contains("unbatch", "batch.listen_only", "subscriber_wait_s");
         assertThat(keys(EffectiveConfiguration.broker(configuration, bridge.remote())))

@@ -21,6 +21,7 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.MemoryQueue;
+import dev.mqttdq.testkit.PaceInputs;
 import dev.mqttdq.testkit.RemoteSide;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -334,7 +335,8 @@ class ConnectorTest {
                         stored -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
-                        () -> 0,
+                        PaceInputs.receiving(() -> 0),
+                        new LongAdder(),
                         new SubscribedTopics(),
                         topic -> false));
         pool.start();

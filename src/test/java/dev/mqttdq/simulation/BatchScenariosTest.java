@@ -11,7 +11,7 @@ import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.bridge.status.BridgeStatus;
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.simulation.BatchNetwork.Node;
 import dev.mqttdq.status.Warning;
 import java.nio.charset.StandardCharsets;
@@ -315,7 +315,7 @@ class BatchScenariosTest {
 
         String other = IntStream.range(0, 100)
                 .mapToObj(number -> "d/" + number)
-                .filter(topic -> TopicHash.partition(topic, 2) != TopicHash.partition("d/1", 2))
+                .filter(topic -> OrderKey.partition(topic, 2) != OrderKey.partition("d/1", 2))
                 .findFirst()
                 .orElseThrow();
         List<String> small = new ArrayList<>();

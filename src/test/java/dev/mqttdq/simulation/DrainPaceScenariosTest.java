@@ -203,6 +203,80 @@ class DrainPaceScenariosTest {
         assertThat(peakPerSecond()).isLessThanOrEqualTo(250);
     }
 
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void aScaleDownMeetsItsDeadline() {
+        collectOldBacklog(PLAIN);
+        site.uplink.setState(Link.State.UP);
+        site.runUntil(() -> !arrivals.isEmpty());
+
+        site.drain(ofSeconds(5));
+        site.run(ofSeconds(5));
+
+        assertThat(arrivals).hasSize(published);
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void theBacklogOfTheLocalBrokerAfterAStopReachesASlowSubscriber() {
+        site.systemClock = site.scheduler.clock();
+        site.start(PLAIN);
+        site.stop();
+        publishSteadily(50, 120);
+
+        site.start(PLAIN);
+
+        assertThat(receivedBySubscriberThatTakes(400)).isEqualTo(6_000);
+    }
+
+    @Test
+    @Tag("slow")
+    void aBusySiteIsCurrentAgainWithinTheLengthOfItsStop() {
+        site.systemClock = site.scheduler.clock();
+        site.start(PLAIN);
+        site.stop();
+        publishSteadily(2_000, 15);
+
+        site.begin(PLAIN);
+        publishSteadily(2_000, 15 + 10);
+
+        assertThat(published - arrivals.size()).isLessThan(400);
+    }
+
+    @Test
+    @Tag("slow")
+    void aSteadyExpiryCausesNoFlood() {
+        startAndLoseTheRemote(PLAIN + "bridges.up.queue.max_age = 60s");
+        publishSteadily(50, 150);
+
+        site.uplink.setState(Link.State.UP);
+        publishSteadily(50, 60);
+
+        assertThat(peakPerSecond()).isLessThanOrEqualTo(250);
+    }
+
+    @Test
+    @Tag("slow")
+    void aVehicleThatRestartsKeepsItsRaisedPaceAndPromisesNoEndOfTheDrain() throws IOException {
+        String settings = PLAIN + "remotes.cloud.max_reconnect_delay_s = 1";
+        startAndLoseTheRemote(settings);
+        publishSteadily(50, 70);
+        site.uplink.setState(Link.State.UP);
+        publishSteadily(50, 6);
+        site.uplink.setState(Link.State.REFUSING);
+        publishSteadily(50, 130);
+        site.crash();
+
+        site.begin(settings);
+        site.run(ofSeconds(5));
+
+        BridgeSnapshot bridge = site.bridge("up");
+        assertThat(bridge.link().pace()).isEqualTo(400);
+        assertThat(bridge.outlook().drainedAt()).isNull();
+    }
+
     private void startAndLoseTheRemote(String settings) {
         site.start(settings);
         site.uplink.setState(Link.State.REFUSING);

@@ -1,6 +1,6 @@
 package dev.mqttdq.simulation;
 
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
@@ -269,7 +269,7 @@ final class LastingBridgeFaults {
                 return Duration.ZERO;
             }
             // Finding the message takes one timeout for its batch, and one for the message alone.
-            return TopicHash.partition(message.topic, partitions) == TopicHash.partition(large.topic, partitions)
+            return OrderKey.partition(message.topic, partitions) == OrderKey.partition(large.topic, partitions)
                     ? UNTIL_DELETED
                     : scenario.bridge(BRIDGE).ackTimeout().multipliedBy(2);
         }

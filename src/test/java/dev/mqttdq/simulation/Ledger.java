@@ -690,14 +690,17 @@ final class Ledger {
         explained(message.route);
         lastDeliveryAt.put(message.route, scheduler.nanoTime());
         deadLettersInARow.remove(message.route);
-        lastDelivered.put(message.topic, message);
+        Message previous = lastDelivered.put(message.topic, message);
+        if (route.liveFirst() && message.deliveries == 0 && previous != null && previous.id > message.id) {
+            reach.occurred(Event.LIVE_FIRST);
+        }
         require(
                 duplicates.delivered(message, connection),
                 "%s was duplicated, although no fault had touched it",
                 message);
         if (message.deliveries > 0) {
             require(!faults.isEmpty() || isRepeated(message), "%s was duplicated although nothing had failed", message);
-        } else if (route.ordered()) {
+        } else if (route.keepsOrderOf(message)) {
             if (route.queue() && message.writes > 1 && isTooOld(message, route)) {
                 ordering.mayBeLate(message, "its first copy expired, and the source sent it again");
             }
@@ -828,7 +831,7 @@ final class Ledger {
 
     private boolean mustBeLast(Message current) {
         return current.deliveries > 0
-                && routes.apply(current.route).ordered()
+                && routes.apply(current.route).keepsOrderOf(current)
                 && (current.retainedAtDestination || !replayed.contains(current.topic));
     }
 

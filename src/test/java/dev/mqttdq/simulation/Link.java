@@ -51,6 +51,11 @@ final class Link {
     /** Limits the bandwidth towards the service. */
     Duration timePerPacket = Duration.ZERO;
 
+    /** Limits the bandwidth towards the broker, over all connections; 0 for no limit. */
+    long bytesPerSecond;
+
+    private long sendingUntilNanos;
+
     Link(Scheduler scheduler, Server broker, Duration latency) {
         this.scheduler = scheduler;
         this.broker = broker;
@@ -132,6 +137,10 @@ final class Link {
 
         void sendToBroker(byte[] bytes) {
             server.written(bytes);
+            if (bytesPerSecond > 0) {
+                sendingUntilNanos = Math.max(sendingUntilNanos, scheduler.nanoTime())
+                        + bytes.length * 1_000_000_000L / bytesPerSecond;
+            }
             toBroker(() -> server.receive(bytes));
         }
 
@@ -154,7 +163,7 @@ final class Link {
         }
 
         private void toBroker(Runnable arrival) {
-            scheduler.after(delay(), () -> {
+            scheduler.after(delay().plusNanos(Math.max(0, sendingUntilNanos - scheduler.nanoTime())), () -> {
                 if (reachesBroker) {
                     arrival.run();
                 }

@@ -83,6 +83,15 @@ class LiveSettingsTest {
                         () -> forwardObject().endsWith("\"v\":{}}"));
             case "maxPublishRate" ->
                 new Case("max_publish_rate = 1", () -> forward(20, 1).size() < 10);
+            case "liveFirst" ->
+                new Case("max_publish_rate = 10", "live_first = true", () -> {
+                    long before = site.bridge("b").counts().sentFirst();
+                    IntStream.range(0, 200).forEach(index -> site.local.publish("d/1", "old"));
+                    site.run(ofSeconds(5));
+                    site.local.publish("d/1", "new");
+                    site.run();
+                    return site.bridge("b").counts().sentFirst() > before;
+                });
             case "topicInterval" ->
                 new Case("topic_interval_ms = 1000", () -> forward(20, 1).size() == 2);
             case "maxDelay" ->

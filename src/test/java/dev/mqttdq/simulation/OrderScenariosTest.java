@@ -82,14 +82,17 @@ class OrderScenariosTest {
     @Test
     void aBridgeToTheLocalBrokerAlwaysWaitsForQos2() {
         site.start("bridges.down { source = cloud, remote = local, filter_topic = \"cmd/#\", max_publish_rate = 0 }");
-        List<String> commands = IntStream.range(0, 6_000).mapToObj(Integer::toString).toList();
+        List<String> commands =
+                IntStream.range(0, 6_000).mapToObj(Integer::toString).toList();
 
         for (int index = 0; index < commands.size(); index++) {
             site.cloud.model.route(Publication.of("cmd/" + index % 2, commands.get(index), 1 + index % 2, false), null);
         }
         site.run();
 
-        assertThat(site.local.values("cmd/#")).isEqualTo(site.cloud.values("cmd/#")).hasSameSizeAs(commands);
+        assertThat(site.local.values("cmd/#"))
+                .isEqualTo(site.cloud.values("cmd/#"))
+                .hasSameSizeAs(commands);
     }
 
     @Test

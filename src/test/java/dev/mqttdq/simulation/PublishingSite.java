@@ -13,13 +13,14 @@ import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.MemoryQueue;
+import dev.mqttdq.testkit.PaceInputs;
 import dev.mqttdq.testkit.RemoteSide;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,7 +71,7 @@ final class PublishingSite implements AutoCloseable {
 
         void append(String topic, int number, Qos qos) {
             partitions
-                    .get(TopicHash.partition(topic, partitions.size()))
+                    .get(OrderKey.partition(topic, partitions.size()))
                     .append(new ApplicationMessage(
                             topic, Integer.toString(number).getBytes(UTF_8), qos, false, 0, MessageProperties.NONE));
         }
@@ -141,7 +142,8 @@ final class PublishingSite implements AutoCloseable {
                         stored -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
-                        () -> 0,
+                        PaceInputs.receiving(() -> 0),
+                        new LongAdder(),
                         new SubscribedTopics(),
                         topic -> false));
         pool.start();

@@ -54,6 +54,7 @@ final class Reach {
         WRAPPED_PAYLOAD,
         STAMPED_OBJECT,
         NO_SUBSCRIBER,
+        LIVE_FIRST,
         GIVEN_UP,
         FAILED_APPEND,
         COMPLETE_REPLAY,

@@ -3,7 +3,9 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
+import dev.mqttdq.config.value.Records;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessages of a queue
  * @param repeatsRetained whether retained messages are forwarded again at a subscribe
  * @param ordered false for a queue with several consumers
+ * @param liveFirst whether new messages may overtake the backlog of their topic, unless they are retained
  * @param hasLateSubscriber whether its destination has no subscriber just after a reconnect
  * @param host where its bridge or queue runs
  * @param receiver the bridge that unpacks its batches, on a host of the same name; null if it sends none
@@ -32,6 +35,7 @@ record Route(
         boolean limitsSize,
         boolean repeatsRetained,
         boolean ordered,
+        boolean liveFirst,
         boolean receipts,
         boolean hasLateSubscriber,
         String host,
@@ -56,6 +60,7 @@ record Route(
                 limitsSize,
                 bridge.restoreRetained() || bridge.source().retainHandling() != 2,
                 true,
+                bridge.liveFirst(),
                 bridge.batch().receipts(),
                 !bridge.subscriberWait().isZero() && receiver == null,
                 host,
@@ -77,8 +82,17 @@ record Route(
                 consumers == 1 || queue.hasGroups(),
                 false,
                 false,
+                false,
                 Scenario.MAIN_HOST,
                 null);
+    }
+
+    Route withLiveFirst() {
+        return Records.copy(Route.class, this, Map.of("liveFirst", true));
+    }
+
+    boolean keepsOrderOf(Message message) {
+        return ordered && (!liveFirst || message.isRetained());
     }
 
     boolean batched() {

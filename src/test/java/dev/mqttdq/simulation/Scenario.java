@@ -216,7 +216,8 @@ final class Scenario {
         for (String host : hosts()) {
             configuration(host).bridges().forEach((name, bridge) -> {
                 if (!isReceiver(name) && !name.equals(SideBridge.NAME)) {
-                    routes.put(name, Route.of(bridge, limitsSize && startsAtRemote(name), host, receivers.get(name)));
+                    Route route = Route.of(bridge, limitsSize && startsAtRemote(name), host, receivers.get(name));
+                    routes.put(name, mayBeLiveFirst(name) ? route.withLiveFirst() : route);
                 }
             });
         }
@@ -544,7 +545,15 @@ final class Scenario {
                 && !settings.matches(".*(batch\\.topic|unbatch|remote_qos = [02]|remote_retain = true).*");
         List<String> waits = canWait ? List.of("20", "auto") : List.of("0", "auto");
         String wait = waits.get(Math.floorMod(settings.hashCode() / 3, waits.size()));
-        return ", subscriber_wait_s = " + wait;
+        return ", subscriber_wait_s = " + wait
+                + (mayBeLiveFirst(route) && !settings.contains("remote_retain = true") ? ", live_first = true" : "");
+    }
+
+    /** A reload can switch it off and on again. */
+    private boolean mayBeLiveFirst(String route) {
+        String settings = fixed.get(route);
+        return !settings.matches(".*(batch\\.topic|unbatch|keep = latest|topic_interval_ms = 500).*")
+                && Math.floorMod(settings.hashCode(), 5) == 0;
     }
 
     /** Derived like {@link #derivedRemoteSettings}, so a reload can switch it. */

@@ -222,13 +222,18 @@ final class ScriptedSite implements AutoCloseable {
 
     /** Replays the last hour, and returns how that ended. */
     ReplayProgress replay(String bridge) {
+        Replays replays = beginReplay(bridge);
+        run();
+        return replays.progress();
+    }
+
+    Replays beginReplay(String bridge) {
         long now = scheduler.clock().millis();
         Replays replays = bridges.operations().replays(bridge).orElseThrow();
         assertThat(replays.start(
                         new ReplayRange(now - Duration.ofHours(1).toMillis(), now, new TopicFilter("#")), null))
                 .isTrue();
-        run();
-        return replays.progress();
+        return replays;
     }
 
     /** The payloads of a bridge's dead letters. */
@@ -247,6 +252,11 @@ final class ScriptedSite implements AutoCloseable {
 
     void drain() {
         ((Drainable) bridges.operations()).drain();
+    }
+
+    void drain(Duration deadline) {
+        drain();
+        ((Drainable) bridges.operations()).finishBy(scheduler.nanoTime() + deadline.toNanos());
     }
 
     void hangStorage(Duration duration) {

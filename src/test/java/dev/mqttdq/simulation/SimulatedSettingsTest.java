@@ -46,6 +46,7 @@ class SimulatedSettingsTest {
             "arrival_format",
             "arrival_wrap",
             "subscriber_wait_s",
+            "live_first",
             "unsubscribe_delay",
             "require_site_tags",
             "session_expiry_s",

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A remote broker that returns before its subscriber. */
@@ -101,7 +102,7 @@ class SubscriberWaitScenariosTest {
 
     @Test
     void aTopicThatNeverHasASubscriberDelaysNoOtherAndIsSettledAfterTheWait() {
-        startAndLoseTheRemote(WAITING + "bridges.up.buffer_pool_size = 1");
+        startAndLoseTheRemote(WAITING + "bridges.up { buffer_pool_size = 2, pool_size = 1 }");
         subscribed = "a/heard"::equals;
         publish("a/unheard", 100);
         publish("a/heard", 100);
@@ -126,7 +127,7 @@ class SubscriberWaitScenariosTest {
         }
 
         assertThat(site.bridge("up").counts().publish()).isGreaterThan(105);
-        assertThat(unheardPackets).isLessThan(1_000);
+        assertThat(unheardPackets).isLessThan(120 * 30 / 2);
     }
 
     @Test
@@ -237,7 +238,8 @@ class SubscriberWaitScenariosTest {
         deliverAndLoseTheRemote(PLAIN, "a/1");
         publish("a/1", 1);
         returnFor(300);
-        assertThat(unheardPackets).isBetween(2, 20);
+        // One probe every two seconds.
+        assertThat(unheardPackets).isBetween(2, 62);
         unheardPackets = 0;
 
         loseTheRemote();
@@ -245,6 +247,108 @@ class SubscriberWaitScenariosTest {
         returnFor(300);
 
         assertThat(unheardPackets).isOne();
+    }
+
+    @Test
+    void allTopicsResumeWithinOneProbeOfTheirSubscriber() {
+        String[] topics = IntStream.range(0, 40).mapToObj(index -> "a/" + index).toArray(String[]::new);
+        deliverAndLoseTheRemote(PLAIN, topics);
+        List.of(topics).forEach(topic -> publish(topic, 2));
+        returnFor(70);
+
+        subscribed = topic -> true;
+        site.run(ofSeconds(3));
+
+        assertThat(site.cloud.values("a/#")).hasSize(3 * topics.length);
+    }
+
+    @Test
+    void theRepeatsForARuleDoNotGrowWithItsTopics() {
+        String[] topics =
+                IntStream.range(0, 200).mapToObj(index -> "a/" + index).toArray(String[]::new);
+        deliverAndLoseTheRemote(PLAIN, topics);
+        List.of(topics).forEach(topic -> publish(topic, 1));
+
+        returnFor(300);
+
+        // Each topic is repeated at the end of the wait, and each of four connections probes every two seconds.
+        assertThat(unheardPackets - topics.length).isLessThanOrEqualTo(topics.length + 4 * 60);
+    }
+
+    @Test
+    void anAlarmDoesNotWaitForAMissingCollector() {
+        deliverAndLoseTheRemote(
+                PLAIN + "bridges.up { buffer_pool_size = 2, pool_size = 1 }", "a/1", "a/2", "a/3", "a/4");
+        subscribed = "a/alarm"::equals;
+        List.of("a/1", "a/2", "a/3", "a/4").forEach(topic -> publish(topic, 10));
+        returnFor(10);
+
+        publish("a/alarm", 1);
+        site.run(ofSeconds(1));
+
+        assertThat(site.cloud.values("a/alarm")).hasSize(1);
+    }
+
+    @Test
+    void aPartitionThatWaitsAsAWholeLetsNoOtherTopicExpire() {
+        deliverAndLoseTheRemote(
+                PLAIN + "bridges.up { buffer_pool_size = 1, queue.max_age = 30s }", "a/offline", "a/online");
+        subscribed = "a/online"::equals;
+        returnFor(10);
+        publish("a/offline", 1);
+        site.run(ofSeconds(1));
+
+        publish("a/online", 1);
+        site.run();
+
+        assertThat(site.cloud.values("a/online")).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void aSubscriberThatAppearsAmongTheMessagesInFlightGetsThemInOrder(int partitions) {
+        deliverAndLoseTheRemote(PLAIN + "bridges.up.buffer_pool_size = " + partitions, "a/1");
+        subscribed = topic -> unheardPackets >= 3;
+        publish("a/1", 100);
+
+        returnFor(60);
+
+        assertThat(site.cloud.values("a/1").stream().skip(1).map(Integer::valueOf))
+                .isSorted()
+                .hasSize(97);
+        assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(3);
+    }
+
+    @Test
+    void aSparkplugDeathNeverFollowsTheNextBirth() {
+        String death = "spBv1.0/plant/NDEATH/edge";
+        deliverAndLoseTheRemote(PLAIN + "bridges.up.filter_topic = \"#\"", death);
+        // The host returns just after the death, which only QoS 1 can report.
+        subscribed = topic -> unheardPackets > 0;
+        site.local.publish(death, "death");
+        site.local.model.route(Publication.of("spBv1.0/plant/NBIRTH/edge", "birth", 0, false), null);
+
+        returnFor(60);
+
+        assertThat(site.cloud.values("spBv1.0/#")).endsWith("birth");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a/1, '', 1", "a/1, 'bridges.up.remote_qos = at_most_1', 0", "spBv1.0/plant/NDATA/edge, '', 0"})
+    void oneQos0MessageAMinuteAsksForItsSubscriber(String topic, String more, int raised) {
+        subscribed = any -> true;
+        site.start(PLAIN + "bridges.up { filter_topic = \"#\", pool_size = 1 }\n" + more);
+        site.run(ofMinutes(5));
+
+        for (int second = 0; second < 50; second++) {
+            site.local.model.route(Publication.of(topic + second, "reading", 0, false), null);
+            site.run(ofSeconds(1));
+        }
+
+        assertThat(site.cloud.qosLevels("#"))
+                .hasSize(50)
+                .filteredOn(qos -> qos == 1)
+                .hasSize(raised);
     }
 
     private void assertThatABacklogWaits() {

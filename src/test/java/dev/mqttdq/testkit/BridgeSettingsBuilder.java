@@ -237,6 +237,7 @@ public final class BridgeSettingsBuilder {
                         Map.entry("subscriberWait", Duration.ZERO),
                         Map.entry("ackTimeout", ackTimeout),
                         Map.entry("hangUpTimeout", hangUpTimeout),
+                        Map.entry("liveFirst", false),
                         Map.entry("topicInterval", topicInterval),
                         Map.entry("topicIntervalBy", BridgeSettings.BY_ARRIVAL),
                         Map.entry(

@@ -16,8 +16,8 @@ import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.egress.send.RemotePublisher;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.PartitionId;
@@ -88,7 +88,8 @@ public final class RemoteSide implements AutoCloseable {
                         stored -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
-                        () -> 0,
+                        PaceInputs.receiving(() -> 0),
+                        new LongAdder(),
                         new SubscribedTopics(),
                         topic -> false));
     }
@@ -187,7 +188,7 @@ public final class RemoteSide implements AutoCloseable {
     private CompletableFuture<Void> begin(ApplicationMessage message) {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         partitions
-                .get(TopicHash.partition(message.topic(), partitions.size()))
+                .get(OrderKey.partition(message.topic(), partitions.size()))
                 .append(message, AppendListener.of(stored));
         return stored;
     }

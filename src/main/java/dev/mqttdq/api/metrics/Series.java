@@ -195,6 +195,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Published messages that the remote accepted without a matching subscriber (MQTT 5)",
                     bridge -> bridge.counts().noSubscribers()),
             BRIDGE.series(
+                    "mqtt_dq_bridge_sent_first_total",
+                    "Published messages that went ahead of an older backlog, as a rare topic or with live_first",
+                    bridge -> bridge.counts().sentFirst()),
+            BRIDGE.series(
                     "mqtt_dq_bridge_rtt_seconds",
                     "Smoothed round-trip time of a publish, including queueing",
                     bridge -> bridge.link().rttMs() / 1000.0),

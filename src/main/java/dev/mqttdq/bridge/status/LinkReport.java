@@ -21,6 +21,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param bottleneck What limits the rate at which the backlog drains
  * @param pace Messages per second at which {@code max_publish_rate = auto} sends a backlog; 0 if it holds nothing back
  * @param paceInput Recent messages per second from the source, which use a part of the pace; 0 without a pace
+ * @param paceFactor By how much the pace is multiplied, because the link is seldom up; 0 without a pace
  * @param protoVer Lowest MQTT version in use on the connections to the remote: v3, v4 or v5; null while disconnected
  * @param nextAttemptAt Time of the next attempt to connect to the remote or the source; null if none is waiting
  * @param linkBytes By remote, the bytes that all connections to it have sent and received in this UTC month, with TLS
@@ -35,6 +36,7 @@ public record LinkReport(
         Bottleneck bottleneck,
         long pace,
         long paceInput,
+        int paceFactor,
         @Nullable String protoVer,
         @Nullable Instant nextAttemptAt,
         Map<String, Long> linkBytes,
@@ -44,7 +46,7 @@ public record LinkReport(
 
     /** Creates the report of a bridge without a connection. */
     public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
-        this(rttMs, window, bytesSent, bottleneck, 0, 0, null, null, Map.of(), Map.of());
+        this(rttMs, window, bytesSent, bottleneck, 0, 0, 0, null, null, Map.of(), Map.of());
     }
 
     public static LinkReport of(FlowStats flow, long bytesSent) {
@@ -56,6 +58,7 @@ public record LinkReport(
                 flow.bottleneck(),
                 pace == null ? 0 : Math.round(pace.perSecond()),
                 pace == null ? 0 : Math.round(pace.inputPerSecond()),
+                pace == null ? 0 : pace.factor(),
                 null,
                 null,
                 Map.of(),
@@ -75,6 +78,7 @@ public record LinkReport(
                 bottleneck,
                 pace,
                 paceInput,
+                paceFactor,
                 version == null ? null : version.label(),
                 nextAttemptAt,
                 linkBytes,
@@ -83,12 +87,32 @@ public record LinkReport(
 
     LinkReport retryingAt(Instant time) {
         return new LinkReport(
-                rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, time, linkBytes, linkBytesLastMonth);
+                rttMs,
+                window,
+                bytesSent,
+                bottleneck,
+                pace,
+                paceInput,
+                paceFactor,
+                protoVer,
+                time,
+                linkBytes,
+                linkBytesLastMonth);
     }
 
     LinkReport carrying(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
         return new LinkReport(
-                rttMs, window, bytesSent, bottleneck, pace, paceInput, protoVer, nextAttemptAt, thisMonth, lastMonth);
+                rttMs,
+                window,
+                bytesSent,
+                bottleneck,
+                pace,
+                paceInput,
+                paceFactor,
+                protoVer,
+                nextAttemptAt,
+                thisMonth,
+                lastMonth);
     }
 
     LinkReport plus(LinkReport other) {
@@ -99,6 +123,7 @@ public record LinkReport(
                 bottleneck.or(other.bottleneck),
                 pace + other.pace,
                 paceInput + other.paceInput,
+                Math.max(paceFactor, other.paceFactor),
                 BridgeSnapshot.either(
                         protoVer, other.protoVer, BinaryOperator.minBy(Comparator.<String>naturalOrder())),
                 BridgeSnapshot.either(nextAttemptAt, other.nextAttemptAt, BinaryOperator.minBy(Instant::compareTo)),

@@ -19,6 +19,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching
  *     subscribers"
  * @param setAside Messages that are now in the queues which were set aside by disabling the bridge
+ * @param sentFirst Published messages that went ahead of an older backlog, as a rare topic or with live_first
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(
@@ -30,9 +31,10 @@ public record MessageCounts(
         Map<String, Long> retriedByReason,
         long arrivalFieldSkipped,
         long noSubscribers,
-        long setAside) {
+        long setAside,
+        long sentFirst) {
 
-    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0);
+    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0, 0);
 
     public MessageCounts {
         dropByReason = occurred(dropByReason);
@@ -55,7 +57,8 @@ public record MessageCounts(
                 sum(retriedByReason, other.retriedByReason),
                 arrivalFieldSkipped + other.arrivalFieldSkipped,
                 noSubscribers + other.noSubscribers,
-                setAside + other.setAside);
+                setAside + other.setAside,
+                sentFirst + other.sentFirst);
     }
 
     static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

@@ -122,6 +122,10 @@ public final class Trend {
         } else if (hasBacklog && bridge.link().pace() > 0) {
             drainedAt = after(bridge.link().secondsToDrain(backlog), now);
         }
+        if (bridge.link().paceFactor() > 1) {
+            // The link is seldom up, so the present rate says nothing about the end of the drain.
+            drainedAt = null;
+        }
         return bridge.with(new BacklogForecast(since, fullAt, fullCause, drainedAt, freeBytes, findingStarts));
     }
 

@@ -3,7 +3,7 @@ package dev.mqttdq.cli.migrate;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings;
-import dev.mqttdq.egress.retry.StoredSubscribers;
+import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.ingress.batch.PositionStore;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.Printable;
@@ -61,8 +61,8 @@ public final class Migration {
             "queue-sessions.properties.owners",
             "queue-sessions.properties.protocols",
             "audit.log");
-    private static final List<String> DOCUMENT_GROUPS = List.of(
-            "fleet", "bridge.filters", StoredSubscribers.GROUP, PositionStore.GROUP, "history", "queue-history");
+    private static final List<String> DOCUMENT_GROUPS =
+            List.of("fleet", "bridge.filters", RemoteHistory.GROUP, PositionStore.GROUP, "history", "queue-history");
 
     private final Configuration configuration;
     private final Consumer<String> progress;

@@ -1,6 +1,5 @@
 package dev.mqttdq.config.settings;
 
-import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.config.value.Auto;
 import dev.mqttdq.config.value.Live;
 import dev.mqttdq.config.value.Outbound;
@@ -10,10 +9,10 @@ import dev.mqttdq.config.value.Quiet;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import jakarta.validation.constraints.Max;
@@ -81,7 +80,10 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
  *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
  * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every
- *     two seconds. {@code auto} limits only a backlog, to twice the input rate and at least 200.
+ *     two seconds. {@code auto} limits only a backlog, to twice the input rate and at least 200. It sends
+ *     faster if messages would expire, or the link is seldom up.
+ * @param liveFirst Whether each new message is sent at once during a drain, while the backlog follows. This gives up
+ *     the order per topic, except for retained and Sparkplug messages.
  * @param topicInterval Keeps one message per topic and interval of arrival times, in milliseconds. The latest message
  *     is sent when the interval ends; earlier ones are dropped ({@code topic_interval}). 0 for no limit.
  * @param topicIntervalBy Has no effect. Only {@code arrival} is accepted.
@@ -147,6 +149,8 @@ public record BridgeSettings(
         Duration hangUpTimeout,
 
         @Live @Auto @DefaultValue("auto") double maxPublishRate,
+
+        @Quiet @Live @DefaultValue("false") boolean liveFirst,
 
         @Live @Name("topic_interval_ms") @DefaultValue("0") @Min(0)
         Duration topicInterval,
@@ -279,6 +283,17 @@ public record BridgeSettings(
      */
     public boolean pacesBacklog() {
         return maxPublishRate < 0 && !batch.isEnabled() && !hasDeadline();
+    }
+
+    /** Whether the messages of rare topics overtake a long backlog. Thinning needs to see it in order. */
+    public boolean sendsRareTopicsFirst() {
+        boolean thins = !topicInterval.isZero() || queue.keep() == StorageSettings.Keep.LATEST;
+        return !thins && !OrderKey.coversAllTopics(bufferPoolSize);
+    }
+
+    /** Whether a QoS 0 message may be sent with QoS 1, to find out whether it has a subscriber. */
+    public boolean mayRaiseQosForSubscribers() {
+        return remoteQos.equals(QosRule.KEEP) && !remote.isLocal();
     }
 
     /** The limit on all messages; 0 for none, also with {@code auto}. */

@@ -13,6 +13,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.SslSettings;
+import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -133,6 +134,7 @@ public final class ConfigurationRules {
                     path + ".topic_interval_by",
                     "must be removed: topic_interval_ms is measured between arrival times. To send only the latest message of each topic after an outage, set queue.keep = latest");
         }
+        checkLiveFirst(bridge, path);
         checkArrivalTime(bridge, path);
         checkSubscriberWait(bridge, path);
         TokenRules.check(bridge, path, findings);
@@ -149,6 +151,25 @@ public final class ConfigurationRules {
         if (!findings.concern(path + ".filter_topic")) {
             checkFilters(bridge, path);
             ProfileRules.check(path, bridge, findings);
+        }
+    }
+
+    private void checkLiveFirst(BridgeSettings bridge, String path) {
+        if (!bridge.liveFirst()) {
+            return;
+        }
+        String key = path + ".live_first";
+        if (bridge.remoteRetain() == BridgeSettings.RetainRule.TRUE) {
+            findings.refuse(
+                    key,
+                    "cannot be true with remote_retain = true, because the backlog would overwrite the current retained values");
+        } else if (bridge.queue().keep() == StorageSettings.Keep.LATEST) {
+            findings.refuse(key, "cannot be true with queue.keep = latest, which keeps no history to overtake");
+        } else if (!bridge.topicInterval().isZero()) {
+            findings.refuse(key, "cannot be true with topic_interval_ms, which thins messages in the order of arrival");
+        } else if (bridge.batch().isEnabled()) {
+            findings.refuse(
+                    key, "cannot be true with batch.topic, because the receiver recognizes duplicates by their order");
         }
     }
 

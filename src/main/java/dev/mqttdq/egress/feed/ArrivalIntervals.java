@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.feed;
 
-import java.util.function.Predicate;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.util.Comparator;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**

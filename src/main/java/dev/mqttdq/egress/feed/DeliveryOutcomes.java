@@ -37,6 +37,9 @@ public final class DeliveryOutcomes {
         if (hasArrivalField != null) {
             context.sending().arrivalFields().accept(stored.message(), hasArrivalField);
         }
+        if (feed.isAheadOfHistory(stored)) {
+            context.sending().sentFirst().increment();
+        }
         feed.endRejection(stored);
         feed.settle(stored, Settlement.PUBLISHED);
         context.sending().delivered().accept(stored);

@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.feed;
 
-import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StoredMessage;

@@ -1,7 +1,5 @@
 package dev.mqttdq.egress.feed;
 
-import dev.mqttdq.message.OrderKey;
-import java.util.function.Consumer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.config.value.Profile;
@@ -10,6 +8,7 @@ import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
@@ -17,10 +16,10 @@ import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +81,6 @@ final class ParkedTopics {
      * with other topics of their edge node.
      */
     private final Set<Long> replacingNone = new HashSet<>();
-
 
     private int parkedCount;
 
@@ -233,6 +232,17 @@ final class ParkedTopics {
         parked.computeIfAbsent(keyOf(message), Parked::new).parkFor(message.offset(), weight, delay);
     }
 
+    /** Takes back a parked message, so that the caller can settle it. Returns false if it is not parked. */
+    boolean unpark(StoredMessage message) {
+        Parked blocked = parked.get(keyOf(message));
+        if (blocked == null || blocked.waiting.remove(message.offset()) == null) {
+            return false;
+        }
+        parkedCount--;
+        memory.add(message.message().weight());
+        return true;
+    }
+
     void startRetainedInterval(StoredMessage sent, long nowNanos) {
         Duration interval = retainedInterval(sent);
         if (!interval.isZero()) {
@@ -283,7 +293,7 @@ final class ParkedTopics {
      * @param readAhead loses the messages of these topics, which must follow the deferred ones
      * @param deferOthers defers the messages that another stage holds of the topics
      */
-    void recall(Deque<StoredMessage> readAhead, Consumer<Set<String>> deferOthers) {
+    void recall(ReadAhead readAhead, Consumer<Set<String>> deferOthers) {
         Set<String> topics = new HashSet<>();
         long from = NOT_DEFERRED;
         for (Parked free : recallable) {
@@ -293,14 +303,12 @@ final class ParkedTopics {
         }
         recallable.clear();
         deferOthers.accept(topics);
-        for (Iterator<StoredMessage> messages = readAhead.iterator(); messages.hasNext(); ) {
-            StoredMessage message = messages.next();
-            if (topics.contains(keyOf(message))) {
-                messages.remove();
-                memory.release(message.message().weight());
-                queue.defer(message.offset());
-                from = Math.min(from, message.offset());
-            }
+        List<StoredMessage> later = new ArrayList<>();
+        readAhead.remove(message -> topics.contains(keyOf(message)), later::add);
+        for (StoredMessage message : later) {
+            memory.release(message.message().weight());
+            queue.defer(message.offset());
+            from = Math.min(from, message.offset());
         }
         queue.recall(from);
     }

@@ -2,25 +2,25 @@ package dev.mqttdq.egress.feed;
 
 import static dev.mqttdq.egress.feed.ParkedTopics.keyOf;
 
-import dev.mqttdq.message.OrderKey;
-import dev.mqttdq.store.DropReason;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,7 +35,8 @@ import org.springframework.util.Assert;
 
 /**
  * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
- * except those of {@link ArrivalIntervals} and {@link ParkedTopics}. The disk is the source of truth: {@link #rewind} discards everything held here.
+ * except those of {@link ArrivalIntervals} and {@link ParkedTopics}, and those that the store sends
+ * {@linkplain PartitionQueue#pollAhead ahead}. The disk is the source of truth: {@link #rewind} discards everything held here.
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.
@@ -59,6 +60,12 @@ public final class PartitionFeed {
 
     /** With larger reads, messages would wait until they outlive the young generation, and cause full collections. */
     private static final int READ_BYTES = 256 << 10;
+
+    /** The most messages that go ahead in one read. Further ones stay on disk, where newer ones can replace them. */
+    private static final int AHEAD_BATCH = 64;
+
+    /** Longer than any wait for a subscriber, whose end resumes the topic. */
+    private static final Duration UNTIL_RESUMED = Duration.ofDays(365);
 
     /** @param problem null until a retry is rejected too, because a single rejection may be a brief overload */
     private record Rejection(
@@ -95,8 +102,12 @@ public final class PartitionFeed {
     /** Increases with each rewind, so that the results of earlier reads are ignored. */
     private int generation;
 
+    private long settledCount;
+
     // The state that a rewind resets.
-    private final Deque<StoredMessage> readAhead = new ArrayDeque<>();
+    private final ReadAhead readAhead = new ReadAhead();
+    /** The offsets of the messages that stay dispatched until the next rewind; see {@link #withhold}. */
+    private final Set<Long> withheld = new HashSet<>();
     /** The offsets of the messages in flight, in the order of sending. */
     final Set<Long> inflight = new LinkedHashSet<>();
     /** Acknowledged offsets that have not been reported to the store yet. */
@@ -110,6 +121,7 @@ public final class PartitionFeed {
     private long recentWeight = 1;
 
     private boolean polling;
+    private boolean pollingAhead;
     private boolean recalling;
 
     /** @param wakeUp runs on the loop when there is something new to send */
@@ -160,15 +172,13 @@ public final class PartitionFeed {
 
     /** Batches keep the order of a whole partition, so a topic that is held back stops it. */
     private boolean isHeadHeldBack() {
-        return !predecessors.isEmpty()
-                && settings.get().batch().isEnabled()
-                && !readAhead.isEmpty()
-                && isHeldBack(keyOf(readAhead.element()));
+        StoredMessage head = predecessors.isEmpty() ? null : readAhead.peek();
+        return head != null && settings.get().batch().isEnabled() && isHeldBack(keyOf(head));
     }
 
     /** The number of messages that are read but not sent. */
     int backlog() {
-        return readAhead.size() + thinning.size() + parked.size();
+        return readAhead.size() + withheld.size() + thinning.size() + parked.size();
     }
 
     /** Whether any message waits for the remote rather than for its topic interval. */
@@ -186,6 +196,27 @@ public final class PartitionFeed {
         return hasNext()
                 || (!awaitsPredecessors()
                         && (stored.buffered() > stored.deferred() || (requeued && stored.dispatched() > 0)));
+    }
+
+    /** The number of messages that are neither sent nor parked. */
+    public long unparked() {
+        PartitionSnapshot stored = queue.snapshot();
+        return readAhead.size() + stored.messages() - stored.inflight() - stored.deferred();
+    }
+
+    /** The number of messages that this feed has settled or has in flight. */
+    public long taken() {
+        return settledCount + inflight.size();
+    }
+
+    public boolean hasInflight() {
+        return !inflight.isEmpty();
+    }
+
+    /** Whether the partition has reached this part of its size limit. */
+    public boolean isFilledTo(double part) {
+        PartitionSnapshot stored = queue.snapshot();
+        return stored.limitBytes() > 0 && stored.diskShare() >= part * stored.limitBytes();
     }
 
     /** Whether nothing can be sent: all messages are parked, or so many that reading has stopped. */
@@ -241,6 +272,11 @@ public final class PartitionFeed {
         return parked.hasReady() || (!readAhead.isEmpty() && !isHeadHeldBack());
     }
 
+    /** Whether a message is ready that goes ahead of the history. */
+    public boolean hasNextAhead() {
+        return readAhead.aheadSize() > 0;
+    }
+
     /**
      * Ends the topic intervals that have passed. While a backlog is read, the arrival times of its messages do that
      * instead.
@@ -252,7 +288,8 @@ public final class PartitionFeed {
         if (thinning.size() > 0 && readAhead.isEmpty()) {
             PartitionSnapshot stored = queue.snapshot();
             if (stored.buffered() <= stored.deferred()) {
-                thinning.caughtUp(nowMillis.getAsLong(), settings.get().topicInterval().toMillis());
+                thinning.caughtUp(
+                        nowMillis.getAsLong(), settings.get().topicInterval().toMillis());
             }
         }
         return thinning.size() > 0;
@@ -300,12 +337,30 @@ public final class PartitionFeed {
     }
 
     private void poll(int batch, long room) {
-        if (polling || recalling || room <= 0 || readAhead.size() >= batch || isFull() || awaitsPredecessors()) {
+        if (polling || readAhead.historySize() >= batch || !mayRead(room)) {
             return;
         }
         polling = true;
         int requested = generation;
         queue.poll(batch, room, messages -> loop.execute(() -> polled(requested, messages)));
+    }
+
+    /** Reads the messages that go ahead of the history. Call it before {@link #replenish}. */
+    public void replenishAhead() {
+        long room = memory.available();
+        if (pollingAhead || readAhead.aheadSize() >= AHEAD_BATCH || !mayRead(room)) {
+            return;
+        }
+        pollingAhead = true;
+        int requested = generation;
+        queue.pollAhead(
+                AHEAD_BATCH,
+                Math.min(room, READ_BYTES),
+                messages -> loop.execute(() -> polledAhead(requested, messages)));
+    }
+
+    private boolean mayRead(long room) {
+        return !recalling && room > 0 && !isFull() && !awaitsPredecessors();
     }
 
     /** No poll may be open during a recall, or its result could overtake the recalled messages of a topic. */
@@ -315,9 +370,13 @@ public final class PartitionFeed {
         queue.withdrawPoll(() -> loop.execute(() -> {
             if (requested == generation) {
                 polling = false;
+                pollingAhead = false;
                 recalling = false;
                 // The end of its interval must not let a message overtake the deferred ones.
-                parked.recall(readAhead, keys -> thinning.giveBack(topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
+                parked.recall(
+                        readAhead,
+                        keys -> thinning.giveBack(
+                                topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
                 wakeUp.run();
             }
         }));
@@ -328,20 +387,47 @@ public final class PartitionFeed {
             return;
         }
         polling = false;
-        // A message that exceeds the requested size comes alone.
-        if (messages.size() == 1 && !memory.reserve(weight(messages.get(0)))) {
-            queue.release(messages.get(0).offset());
+        if (releaseIfTooLarge(messages)) {
             return;
         }
         requeued = false;
         attempts.read(messages);
-        readAhead.addAll(messages);
-        long bytes = messages.stream().mapToLong(PartitionFeed::weight).sum();
+        readAhead.addHistory(messages);
+        long bytes = weight(messages);
         memory.add(bytes);
         if (!messages.isEmpty()) {
             recentWeight = bytes / messages.size();
         }
         wakeUp.run();
+    }
+
+    private void polledAhead(int requested, List<StoredMessage> messages) {
+        if (requested != generation) {
+            return;
+        }
+        pollingAhead = false;
+        // A message of a rare topic is small, and must not return to the store, where later ones could overtake it.
+        if (weight(messages) > Overtaking.MAX_RARE_BYTES && releaseIfTooLarge(messages)) {
+            return;
+        }
+        attempts.readEarly(messages);
+        boolean liveFirst = settings.get().liveFirst();
+        readAhead.addAhead(messages, message -> !liveFirst || message.message().retain());
+        memory.add(weight(messages));
+        wakeUp.run();
+    }
+
+    /** A message that exceeds the requested size comes alone. */
+    private boolean releaseIfTooLarge(List<StoredMessage> messages) {
+        boolean tooLarge = messages.size() == 1 && !memory.reserve(weight(messages));
+        if (tooLarge) {
+            queue.release(messages.get(0).offset());
+        }
+        return tooLarge;
+    }
+
+    private static long weight(List<StoredMessage> messages) {
+        return messages.stream().mapToLong(PartitionFeed::weight).sum();
     }
 
     private static int weight(StoredMessage message) {
@@ -350,16 +436,27 @@ public final class PartitionFeed {
 
     /** The next message that may be sent, or null. The caller must send or settle it. */
     public @Nullable StoredMessage next() {
+        return next(false);
+    }
+
+    /** @param alternates whether the history gets every second turn beside the messages that go ahead */
+    public @Nullable StoredMessage next(boolean alternates) {
         StoredMessage message = parked.poll();
         if (message == null && !isHeadHeldBack()) {
-            while ((message = readAhead.poll()) != null && (thin(message) || parked.parkIfBlocked(message))) {
+            while ((message = readAhead.poll(alternates)) != null && (thin(message) || parked.parkIfBlocked(message))) {
                 attempts.clearSuspect(message.offset());
             }
-            if (message != null) {
+            if (message != null && !attempts.wasReadEarly(message.offset())) {
                 lastOffset = message.offset();
             }
         }
         return message;
+    }
+
+    /** Whether an unsettled message has gone ahead of older ones that are still queued. */
+    boolean isAheadOfHistory(StoredMessage message) {
+        StoredMessage history = attempts.wasReadEarly(message.offset()) ? readAhead.peek() : null;
+        return history != null && history.offset() < message.offset();
     }
 
     /** The last hang-up on the message's topic; null if there was none, or the remote has responded since. */
@@ -439,7 +536,8 @@ public final class PartitionFeed {
         rejections
                 .entrySet()
                 .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset)
-                        && !inflight.contains(entry.getValue().offset));
+                        && !inflight.contains(entry.getValue().offset)
+                        && !withheld.contains(entry.getValue().offset));
     }
 
     /** The problem lasts until the remote accepts a message of this topic, or the message leaves the queue. */
@@ -517,6 +615,7 @@ public final class PartitionFeed {
     }
 
     private void forget(StoredMessage message) {
+        settledCount++;
         inflight.remove(message.offset());
         attempts.forget(message.offset());
         takeArrivalField(message);
@@ -561,6 +660,34 @@ public final class PartitionFeed {
         attempts.postpone(offset, notBeforeNanos);
     }
 
+    /** Parks the topic of a message that has reached no subscriber, until {@link #resume}. */
+    public void awaitSubscriber(StoredMessage message) {
+        attempts.rejected(message.offset(), loop.nanoTime());
+        park(message, UNTIL_RESUMED);
+    }
+
+    /** Ends the delay of the messages with this {@link OrderKey}. */
+    public void resume(String orderKey) {
+        parked.endDelay(orderKey);
+    }
+
+    /** Sets aside a message that has reached no subscriber. Only a {@link #rewind} makes it due again. */
+    public void withhold(StoredMessage message) {
+        attempts.rejected(message.offset(), loop.nanoTime());
+        attempts.clearSuspect(message.offset());
+        inflight.remove(message.offset());
+        withheld.add(message.offset());
+    }
+
+    public boolean hasWithheld() {
+        return !withheld.isEmpty();
+    }
+
+    /** Takes back a message that waits for a subscriber, to settle it. Returns false if it no longer waits here. */
+    public boolean reclaim(StoredMessage message) {
+        return withheld.remove(message.offset()) || parked.unpark(message);
+    }
+
     /** Delays a message and the later ones of its topic, without counting an attempt. */
     public void park(StoredMessage message, Duration delay) {
         inflight.remove(message.offset());
@@ -587,9 +714,11 @@ public final class PartitionFeed {
         attempts.rewound();
         inflight.clear();
         readAhead.clear();
+        withheld.clear();
         arrivalFields.clear();
         lastOffset = -1;
         polling = false;
+        pollingAhead = false;
         recalling = false;
         deadLettering.values().forEach(memory::add);
         queue.rewind(Set.copyOf(deadLettering.keySet()));

@@ -15,7 +15,11 @@ public final class PartitionFeeds {
      * @param ordersAllTopics whether all its messages share one order key
      * @param predecessors the partitions of earlier generations, which this one must not overtake on any topic
      */
-    public record Source(PartitionQueue queue, boolean ordersAllTopics, List<FormerPartition> predecessors, BooleanSupplier isDeleted) {}
+    public record Source(
+            PartitionQueue queue,
+            boolean ordersAllTopics,
+            List<FormerPartition> predecessors,
+            BooleanSupplier isDeleted) {}
 
     private final List<Source> sources;
     private List<PartitionFeed> feeds;

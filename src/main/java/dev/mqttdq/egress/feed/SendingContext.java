@@ -2,6 +2,7 @@ package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
@@ -13,7 +14,6 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param delivered receives each delivered message, in order per topic
  * @param arrivalFields receives each message that was delivered with {@code arrival_field} set, and whether its payload
  *     could take the field
- * @param received counts the messages that were stored from the source
+ * @param sentFirst counts the messages that were delivered ahead of older ones
  * @param excluded whether the stored messages of a topic must no longer be sent
  */
 public record SendingContext(
@@ -49,6 +49,7 @@ public record SendingContext(
         Consumer<StoredMessage> delivered,
         BiConsumer<ApplicationMessage, Boolean> arrivalFields,
         RetainedOrder retainedOrder,
-        LongSupplier received,
+        DrainPace.Inputs pace,
+        LongAdder sentFirst,
         SubscribedTopics subscribedTopics,
         Predicate<String> excluded) {}

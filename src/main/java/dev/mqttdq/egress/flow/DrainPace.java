@@ -1,6 +1,9 @@
 package dev.mqttdq.egress.flow;
 
+import dev.mqttdq.egress.flow.PaceFactor.Sending;
 import dev.mqttdq.loop.RateLimit;
+import dev.mqttdq.loop.SourceAbsence;
+import dev.mqttdq.loop.SourceAbsence.Resumption;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -10,19 +13,24 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rate at which a bridge sends a backlog with {@code max_publish_rate = auto}. A broker drops the messages of a
  * slow subscriber without telling the publisher, so the rate stays near what the subscribers are used to: twice the
- * input rate. A drain then takes no longer than its outage. Thread-safe.
+ * input rate. A drain then takes no longer than its outage. The pace must cost no message, so it rises on a link that
+ * is seldom up, for messages that would expire, and for the deadline of a scale-down. Thread-safe.
  */
 public final class DrainPace {
 
     /** A message that is younger than this is live traffic, which is not paced. */
     public static final long LIVE_MILLIS = 2_000;
 
-    private static final double MIN_RATE = 200;
+    public static final double MIN_RATE = 200;
 
     private static final double CATCH_UP_FACTOR = 2;
 
@@ -35,12 +43,24 @@ public final class DrainPace {
      */
     private static final double RESERVED = 0.8;
 
+    /**
+     * What the pace follows, besides the backlog.
+     *
+     * @param received counts the messages that were stored from the source
+     * @param deadline the time by which a scale-down must have sent the backlog; empty without one
+     */
+    public record Inputs(
+            LongSupplier received, SourceAbsence absence, PaceFactor factor, Supplier<OptionalLong> deadline) {}
+
     /** One partition at the last sample. */
     private static final class Share {
 
         final RateLimit reserved = new RateLimit(1);
         long messages;
         long ageMillis;
+
+        /** The rate at which none of its messages expires. */
+        double requiredRate;
 
         double arrivalRate() {
             return averageRate(messages, ageMillis);
@@ -49,7 +69,8 @@ public final class DrainPace {
 
     private final RateLimit limit = new RateLimit(MIN_RATE);
     private final Map<PartitionQueue, Share> shares = new LinkedHashMap<>();
-    private final LongSupplier received;
+    private final Inputs inputs;
+    private final LongAdder sent = new LongAdder();
     private final InstantSource clock;
     private final boolean startsWithUnknownAges;
 
@@ -63,22 +84,25 @@ public final class DrainPace {
     private double backlogRate;
 
     private double inputRate;
+    private double deadlineRate;
+    private volatile long backlog;
 
-    /**
-     * @param received counts the messages that were stored from the source
-     * @param clock the time base of message ages
-     */
-    public DrainPace(List<PartitionQueue> partitions, LongSupplier received, InstantSource clock, long nowNanos) {
-        this.received = received;
+    private @Nullable Resumption resumption;
+    private long receivedSinceResumption;
+
+    /** @param clock the time base of message ages */
+    public DrainPace(List<PartitionQueue> partitions, Inputs inputs, InstantSource clock, long nowNanos) {
+        this.inputs = inputs;
         this.clock = clock;
         partitions.forEach(partition -> shares.put(partition, new Share()));
         sampledAtNanos = nowNanos;
-        receivedAtSample = received.getAsLong();
-        long backlog = readPartitions();
+        receivedAtSample = inputs.received.getAsLong();
+        readPartitions();
         boolean isFromTheFuture = shares.values().stream().anyMatch(share -> share.ageMillis < -LIVE_MILLIS);
         startsWithUnknownAges = backlog > 0 && (isFromTheFuture || AgeClock.isBehind(clock));
         receivedBacklog = startsWithUnknownAges ? 0 : backlog;
-        updateRates(false);
+        updateBacklogRate(false);
+        updateLimits();
     }
 
     /** Whether it found a backlog under a late clock, which can make old messages look live. */
@@ -86,26 +110,44 @@ public final class DrainPace {
         return startsWithUnknownAges;
     }
 
-    /**
-     * Call it about once a second.
-     *
-     * @param draining whether the bridge sends, and any limit holds messages back
-     */
-    public synchronized void sample(boolean draining, long nowNanos) {
+    /** Whether new messages may be a backlog that has waited at the source broker. */
+    public boolean isSourceBacklogArriving(long nowNanos) {
+        return inputs.absence.arriving(nowNanos) != null;
+    }
+
+    /** Call it about once a second. */
+    public synchronized void sample(Sending sending, long nowNanos) {
         double seconds = (nowNanos - sampledAtNanos) / 1e9;
         if (seconds <= 0) {
             return;
         }
-        long input = received.getAsLong() - receivedAtSample;
+        long input = inputs.received.getAsLong() - receivedAtSample;
         sampledAtNanos = nowNanos;
         receivedAtSample += input;
-        inputRate += (1 - Math.exp(-seconds / INPUT_SECONDS)) * (input / seconds - inputRate);
-        receivedBacklog = Math.min(readPartitions(), receivedBacklog + input);
-        updateRates(draining);
+        readPartitions();
+        inputs.factor.sample(sending, input, sent.sumThenReset(), nowNanos);
+
+        Resumption arriving = inputs.absence.arriving(nowNanos);
+        receivedBacklog = Math.min(backlog, receivedBacklog + (arriving == null ? input : 0));
+        updateBacklogRate(sending == Sending.PACED || sending == Sending.LIMITED);
+        if (arriving == null) {
+            inputRate += (1 - Math.exp(-seconds / INPUT_SECONDS)) * (input / seconds - inputRate);
+        } else {
+            averageOverAbsence(arriving, input, nowNanos);
+        }
+        updateDeadlineRate(nowNanos);
+        updateLimits();
     }
 
-    /** Returns the whole backlog. */
-    private long readPartitions() {
+    /** The source broker's backlog has arrived there throughout the absence. */
+    private void averageOverAbsence(Resumption arriving, long input, long nowNanos) {
+        receivedSinceResumption = input + (arriving.equals(resumption) ? receivedSinceResumption : 0);
+        resumption = arriving;
+        inputRate = receivedSinceResumption * 1e9 / (nowNanos - arriving.leftAtNanos());
+        backlogRate = Math.max(backlogRate, inputRate);
+    }
+
+    private void readPartitions() {
         long nowMillis = clock.millis();
         shares.forEach((partition, share) -> {
             PartitionSnapshot stored = partition.snapshot();
@@ -113,10 +155,10 @@ public final class DrainPace {
             share.messages = stored.messages();
             share.ageMillis = oldest == 0 ? 0 : nowMillis - AgeClock.corrected(clock, oldest);
         });
-        return shares.values().stream().mapToLong(share -> share.messages).sum();
+        backlog = shares.values().stream().mapToLong(share -> share.messages).sum();
     }
 
-    private void updateRates(boolean draining) {
+    private void updateBacklogRate(boolean draining) {
         long ageMillis = shares.values().stream()
                 .mapToLong(share -> share.ageMillis)
                 .max()
@@ -124,13 +166,36 @@ public final class DrainPace {
         double average = averageRate(receivedBacklog, ageMillis);
         // A drain does not slow down, or the rest of a burst would take ever longer.
         backlogRate = draining && ageMillis > LIVE_MILLIS ? Math.max(backlogRate, average) : average;
-        limit.setRate(perSecond());
+    }
 
+    private void updateDeadlineRate(long nowNanos) {
+        OptionalLong deadline = inputs.deadline.get();
+        if (deadline.isEmpty()) {
+            deadlineRate = 0;
+        } else {
+            double secondsLeft = Math.max(1, (deadline.getAsLong() - nowNanos) / 1e9);
+            deadlineRate = Math.max(deadlineRate, backlog / secondsLeft);
+        }
+    }
+
+    /** Sets the messages a second that must leave a partition so that none expires. */
+    public synchronized void require(PartitionQueue partition, double perSecond) {
+        Share share = Objects.requireNonNull(shares.get(partition));
+        if (share.requiredRate != perSecond) {
+            share.requiredRate = perSecond;
+            updateLimits();
+        }
+    }
+
+    private void updateLimits() {
+        double total = perSecond();
+        limit.setRate(total);
         double arrivalRate =
                 shares.values().stream().mapToDouble(Share::arrivalRate).sum();
         for (Share share : shares.values()) {
             double part = arrivalRate == 0 ? 0 : share.arrivalRate() / arrivalRate;
-            share.reserved.setRate(Math.max(1, RESERVED * part * perSecond()));
+            double reserved = Math.max(RESERVED * part * total, CATCH_UP_FACTOR * share.requiredRate);
+            share.reserved.setRate(Math.max(1, reserved));
         }
     }
 
@@ -139,7 +204,22 @@ public final class DrainPace {
     }
 
     public synchronized double perSecond() {
-        return Math.max(MIN_RATE, CATCH_UP_FACTOR * Math.max(backlogRate, inputRate));
+        double usual = Math.max(MIN_RATE, CATCH_UP_FACTOR * Math.max(backlogRate, inputRate));
+        double againstExpiry = shares.values().stream()
+                .mapToDouble(share -> share.requiredRate)
+                .sum();
+        double required = CATCH_UP_FACTOR * Math.max(againstExpiry, deadlineRate);
+        return Math.max(factor() * usual, required);
+    }
+
+    /** The unsettled messages of all partitions at the last sample. */
+    public long backlog() {
+        return backlog;
+    }
+
+    /** See {@link PaceFactor}. */
+    public int factor() {
+        return inputs.factor.state().factor();
     }
 
     /** The recent messages per second from the source. */
@@ -149,6 +229,7 @@ public final class DrainPace {
 
     /** Counts a message that is being sent, and returns the time until the next one of its partition may follow. */
     public Duration charge(PartitionQueue partition, long nowNanos) {
+        sent.increment();
         Duration untilTurn = limit.charge(nowNanos);
         if (untilTurn.isZero()) {
             return untilTurn;

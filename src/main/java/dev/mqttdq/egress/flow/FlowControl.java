@@ -12,6 +12,9 @@ public final class FlowControl {
 
     private static final long CREDIT_CHECK = Duration.ofMillis(10).toNanos();
 
+    /** Far below the burst of a rate limit, so that no permit goes unused. */
+    private static final long YIELD_NANOS = Duration.ofMillis(5).toNanos();
+
     /** Bridges the moments in which a connector waits for the disk. */
     private static final long BOTTLENECK_VISIBLE = Duration.ofSeconds(1).toNanos();
 
@@ -43,6 +46,11 @@ public final class FlowControl {
         return wait == 0;
     }
 
+    /** After a failed {@link #acquire}, leaves the next permit to a connection whose message goes ahead. */
+    public void yieldPermit() {
+        throttledUntil += YIELD_NANOS;
+    }
+
     /** Undoes {@link #acquire} for a message that is not sent, so that it does not slow down the others. */
     public void returnPermit() {
         bridgeRate.get().release();
@@ -62,6 +70,11 @@ public final class FlowControl {
     public void heldBackBy(DrainPace holding, long now) {
         pace = holding;
         pacedAt = now;
+    }
+
+    /** Whether the pace has lately held messages back. */
+    public boolean isPaced() {
+        return pace != null;
     }
 
     /**

@@ -39,5 +39,4 @@ public final class TopicIntervals {
             sentAt.put(topic, now);
         }
     }
-
 }

@@ -1,9 +1,11 @@
 package dev.mqttdq.egress.retry;
 
 import dev.mqttdq.store.StoredMessage;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -27,6 +29,9 @@ public final class AttemptHistory {
      * The hang-ups are kept by topic, because the message that follows or replaces a failing one is likely to fail too.
      */
     private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
+
+    /** The messages that were read ahead of older ones, so that the reading in order skips them. */
+    private final Set<Long> readEarly = new HashSet<>();
 
     private long readUpTo;
 
@@ -107,6 +112,9 @@ public final class AttemptHistory {
     /** Forgets a message that is settled or deferred. */
     public void forget(long offset) {
         byOffset.remove(offset);
+        if (!readEarly.isEmpty()) {
+            readEarly.remove(offset);
+        }
         suspects.remove(offset);
     }
 
@@ -118,15 +126,24 @@ public final class AttemptHistory {
                 continue;
             }
             if (!byOffset.isEmpty()) {
-                byOffset.subMap(readUpTo, message.offset()).clear();
-                suspects.subSet(readUpTo, message.offset()).clear();
+                byOffset.subMap(readUpTo, message.offset()).keySet().retainAll(readEarly);
+                suspects.subSet(readUpTo, message.offset()).retainAll(readEarly);
             }
             readUpTo = message.offset() + 1;
         }
     }
 
+    public void readEarly(List<StoredMessage> messages) {
+        messages.forEach(message -> readEarly.add(message.offset()));
+    }
+
+    public boolean wasReadEarly(long offset) {
+        return !readEarly.isEmpty() && readEarly.contains(offset);
+    }
+
     /** The partition dispatches all unsettled messages again. */
     public void rewound() {
         readUpTo = 0;
+        readEarly.clear();
     }
 }

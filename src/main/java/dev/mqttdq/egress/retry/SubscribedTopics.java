@@ -7,26 +7,37 @@ import java.util.zip.CRC32C;
 
 /**
  * The topics for which a remote has reported a subscriber, as sorted 32-bit hashes of at most 256 KB. A shorter hash
- * would let the removal of one topic remove others. A full table cannot tell which topics it has missed, so it contains
- * every topic from then on. Thread-safe.
+ * would let the removal of one topic remove others. Topics with IDs never return, so it also learns whether new topics
+ * have a subscriber, and starts again when it is full. Thread-safe.
  */
 public final class SubscribedTopics {
 
     private static final int MAX_TOPICS = 65_536;
 
+    /** After a new topic had no subscriber, this many in a row must have one before the next is expected to. */
+    private static final int NEW_TOPICS_NEEDED = 100;
+
     private int[] hashes;
     private int size;
+    private int newTopicsNeeded;
     private long changes;
 
+    /** Until a topic has lacked a subscriber, one that has had one is enough. */
     public SubscribedTopics() {
-        hashes = new int[0];
+        this(new byte[0], 1);
     }
 
-    /** Reverses {@link #toBytes}. */
-    public SubscribedTopics(byte[] stored) {
+    /** Reverses {@link #toBytes} and {@link #newTopicsNeeded}. */
+    public SubscribedTopics(byte[] stored, int newTopicsNeeded) {
+        this.newTopicsNeeded = newTopicsNeeded;
         size = Math.min(stored.length / Integer.BYTES, MAX_TOPICS);
         hashes = new int[size];
         ByteBuffer.wrap(stored).asIntBuffer().get(hashes);
+    }
+
+    /** A table without the count, which cannot tell whether new topics had a subscriber. */
+    public SubscribedTopics(byte[] stored) {
+        this(stored, NEW_TOPICS_NEEDED);
     }
 
     /** Every PUBACK of every connector calls it, so it hashes outside the lock. */
@@ -35,28 +46,41 @@ public final class SubscribedTopics {
     }
 
     private synchronized void add(int hash) {
-        int found = search(hash);
-        if (found >= 0 || isFull()) {
+        if (search(hash) >= 0) {
             return;
         }
-        if (size == hashes.length) {
+        if (size == MAX_TOPICS) {
+            size = 0;
+        } else if (size == hashes.length) {
             hashes = Arrays.copyOf(hashes, Math.min(2 * size + 16, MAX_TOPICS));
         }
-        int index = -found - 1;
+        int index = -search(hash) - 1;
         System.arraycopy(hashes, index, hashes, index + 1, size - index);
         hashes[index] = hash;
         size++;
+        newTopicsNeeded = Math.max(0, newTopicsNeeded - 1);
         changes++;
+    }
+
+    /** A message has reached no subscriber. A known topic stays known, because its subscriber may return. */
+    public void missed(String topic) {
+        missed(hash(topic));
+    }
+
+    private synchronized void missed(int hash) {
+        if (newTopicsNeeded != NEW_TOPICS_NEEDED && search(hash) < 0) {
+            newTopicsNeeded = NEW_TOPICS_NEEDED;
+            changes++;
+        }
     }
 
     public synchronized void remove(String topic) {
         int index = search(hash(topic));
-        if (index < 0 || isFull()) {
-            return;
+        if (index >= 0) {
+            size--;
+            System.arraycopy(hashes, index + 1, hashes, index, size - index);
+            changes++;
         }
-        size--;
-        System.arraycopy(hashes, index + 1, hashes, index, size - index);
-        changes++;
     }
 
     /** The number of changes since it was created. */
@@ -65,17 +89,18 @@ public final class SubscribedTopics {
     }
 
     public synchronized boolean contains(String topic) {
-        return isFull() || search(hash(topic)) >= 0;
+        return search(hash(topic)) >= 0;
+    }
+
+    /** How many further new topics must have a subscriber before an unknown topic is expected to have one. */
+    public synchronized int newTopicsNeeded() {
+        return newTopicsNeeded;
     }
 
     public synchronized byte[] toBytes() {
         ByteBuffer stored = ByteBuffer.allocate(size * Integer.BYTES);
         stored.asIntBuffer().put(hashes, 0, size);
         return stored.array();
-    }
-
-    private boolean isFull() {
-        return size == MAX_TOPICS;
     }
 
     private int search(int hash) {

@@ -29,7 +29,10 @@ public final class Delivery extends Transmission {
 
     @Override
     public void accept(@Nullable RemoteException rejection) {
-        boolean waits = rejection == null && hadNoSubscribers() && !isTest() && sender.waitsForSubscriber(this);
+        boolean waits = rejection == null
+                && hadNoSubscribers()
+                && !isTest()
+                && sender.subscribers().waits(this, sender.settings);
         super.accept(waits ? RemoteException.noSubscribers() : rejection);
     }
 
@@ -39,10 +42,7 @@ public final class Delivery extends Transmission {
         if (hadNoSubscribers()) {
             sender.outcomes().countNoSubscribers(1);
         }
-        // The subscriber of a test message is the probe, which does not return.
-        if (!isTest()) {
-            sender.recordSubscriber(this);
-        }
+        sender.subscribers().accepted(this, sender.now());
         sender.outcomes().published(feed, message, sentAtNanos());
     }
 
@@ -56,7 +56,11 @@ public final class Delivery extends Transmission {
         }
         DeliveryProblem problem = sender.outcomes().rejected(publish().topic(), number(), cause);
         feed.reportRejection(message, sentAtNanos(), problem);
-        feed.retryLater(message, delay);
+        if (hadNoSubscribers()) {
+            sender.subscribers().hold(this, sender.now());
+        } else {
+            feed.retryLater(message, delay);
+        }
     }
 
     @Override
@@ -73,7 +77,7 @@ public final class Delivery extends Transmission {
         sender.outcomes().drop(feed, message, reason, number(), detail);
     }
 
-    private boolean isTest() {
+    boolean isTest() {
         return TestMessage.isAny(message.message().payload());
     }
 }

@@ -1,7 +1,6 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.AcceptedTopics;
@@ -9,8 +8,6 @@ import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
-import dev.mqttdq.egress.retry.SubscribedTopics;
-import dev.mqttdq.egress.retry.SubscriberWait;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
@@ -54,8 +51,9 @@ public final class MessageSender extends Sender<Delivery> {
             "the connection has closed repeatedly with the same messages in flight, so they are sent one at a time to find out whether one is the cause");
 
     private final AcceptedTopics acceptedTopics;
-    private final SubscriberWait subscriberWait;
     private final PacedFeeds paced;
+    private final BacklogWatch backlogs;
+    private final SubscriberWatch subscribers;
     private boolean downgradeLogged;
 
     /** The retry of a parked topic. Nothing follows it until its result. */
@@ -70,12 +68,17 @@ public final class MessageSender extends Sender<Delivery> {
     public MessageSender(Parts parts, BridgeSettings settings) {
         super(parts, settings);
         acceptedTopics = hangUps.acceptedTopics();
-        subscriberWait = new SubscriberWait(settings.subscriberWait());
         paced = new PacedFeeds(context.pace());
         if (settings.pacesBacklog() && context.pace().startsWithUnknownAges()) {
             feeds.forEach(feed -> paced.add(feed, now()));
         }
+        backlogs = new BacklogWatch(parts, paced);
+        subscribers = new SubscriberWatch(parts, settings, inflight, outcomes(), backlogs);
         nextSlotCheckNanos = now();
+    }
+
+    SubscriberWatch subscribers() {
+        return subscribers;
     }
 
     @Override
@@ -92,7 +95,12 @@ public final class MessageSender extends Sender<Delivery> {
         downgradeLogged &= moved;
         connected = true;
         acceptedTopics.connected(now());
-        subscriberWait.connected(moved, now());
+        subscribers.connected(limits, moved, now());
+    }
+
+    @Override
+    protected void watchBacklog(boolean sending) {
+        backlogs.check(settings, sending, now());
     }
 
     @Override
@@ -108,6 +116,7 @@ public final class MessageSender extends Sender<Delivery> {
     @Override
     public void rewind() {
         feeds.forEach(PartitionFeed::rewind);
+        subscribers.rewound();
     }
 
     @Override
@@ -121,7 +130,7 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     protected void fill(PublishingConnection connection, ConnectorState state, boolean publishing) {
-        subscriberWait.advance(now());
+        subscribers.advance(now());
         if (publishing) {
             resumeParkedTopic();
             fillWindow(connection);
@@ -272,10 +281,20 @@ public final class MessageSender extends Sender<Delivery> {
             transmit(connection, true, List.of(begunRetry));
         }
         awaitPace(now);
-        if (flow.throttledFor(now) > 0) {
+        boolean throttled = flow.throttledFor(now) > 0;
+        if (throttled) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
-        } else {
-            feeds.forEach(feed -> feed.replenish(feed.readSize(window.readAhead(now()))));
+        }
+        feeds.forEach(feed -> replenish(feed, throttled));
+    }
+
+    private void replenish(PartitionFeed feed, boolean throttled) {
+        if (backlogs.isScanned(feed)) {
+            feed.replenishAhead();
+        }
+        // The messages that go ahead can use every permit, and the history must still get its turns.
+        if (!throttled || feed.hasNextAhead()) {
+            feed.replenish(feed.readSize(window.readAhead(now())));
         }
     }
 
@@ -289,10 +308,17 @@ public final class MessageSender extends Sender<Delivery> {
 
     /** Returns whether the feed had a message, sent or not. Only a message that is sent counts towards a rate. */
     private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
-        if (!feed.hasNext() || paced.mustWait(feed, now) || !flow.acquire(now)) {
+        if (!feed.hasNext() || mustWait(feed, now)) {
             return false;
         }
-        StoredMessage stored = feed.next();
+        if (!flow.acquire(now)) {
+            if (!feeds.any(PartitionFeed::hasNextAhead)) {
+                flow.yieldPermit();
+            }
+            return false;
+        }
+        // The pace leaves room for the history. Under any other limit, new messages could take all of the link.
+        StoredMessage stored = feed.next(settings.liveFirst() && !flow.isPaced());
         if (stored == null) {
             flow.returnPermit();
             return false;
@@ -320,6 +346,10 @@ public final class MessageSender extends Sender<Delivery> {
             deliveries.add(begin(feed, stored, publish));
         }
         return true;
+    }
+
+    private boolean mustWait(PartitionFeed feed, long now) {
+        return subscribers.stops(feed, now) || paced.mustWait(feed, now);
     }
 
     private void parkOrDrop(PartitionFeed feed, StoredMessage stored, Outgoing.Impossible impossible) {
@@ -357,39 +387,6 @@ public final class MessageSender extends Sender<Delivery> {
         return delivery;
     }
 
-    /**
-     * Whether a delivery that has reached no subscriber is retried. The remote keeps a retained message anyway, and the
-     * last allowed attempt counts as delivered, so that waiting makes no dead letter.
-     */
-    boolean waitsForSubscriber(Delivery delivery) {
-        OutboundPublish publish = delivery.publish();
-        if (!subscriberWait.isActive() || publish.qos() != Qos.AT_LEAST_ONCE || publish.retain()) {
-            return false;
-        }
-        if (settings.hasAutoSubscriberWait()
-                && !context.sending().subscribedTopics().contains(publish.topic())) {
-            return false;
-        }
-        subscriberWait.use();
-        return settings.maxPublishRetries() < 0 || delivery.number() < settings.maxPublishRetries();
-    }
-
-    /** Learns from a settled delivery whether its topic has a subscriber. Only the PUBACK of MQTT 5 tells that. */
-    void recordSubscriber(Delivery delivery) {
-        OutboundPublish publish = delivery.publish();
-        boolean reported =
-                publish.qos() == Qos.AT_LEAST_ONCE && limits.features().version() == ProtocolVersion.V5;
-        if (!reported || !settings.hasAutoSubscriberWait()) {
-            return;
-        }
-        SubscribedTopics subscribed = context.sending().subscribedTopics();
-        if (!delivery.hadNoSubscribers()) {
-            subscribed.add(publish.topic());
-        } else if (delivery.number() > 1 && !subscriberWait.isActive()) {
-            subscribed.remove(publish.topic());
-        }
-    }
-
     private Outgoing outgoing(PartitionFeed feed, StoredMessage stored, PublishingConnection connection) {
         if (context.sending().excluded().test(stored.message().topic())) {
             return Outgoing.excluded();
@@ -406,7 +403,12 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Outgoing outgoing = Outgoing.of(message, settings, limits, nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());
-        return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
+        if (outgoing instanceof Outgoing.Send send && send.publish().qos() == Qos.AT_MOST_ONCE) {
+            boolean needsPuback = !connection.canConfirmQos0()
+                    || subscribers.needsAcknowledgement(stored, send.publish(), settings, now());
+            return needsPuback ? outgoing.acknowledged(limits) : outgoing;
+        }
+        return outgoing;
     }
 
     private void logDowngrade(OutboundPublish publish) {

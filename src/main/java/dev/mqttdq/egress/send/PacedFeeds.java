@@ -25,14 +25,23 @@ final class PacedFeeds {
         dueAtNanos.put(feed, nowNanos);
     }
 
+    boolean contains(PartitionFeed feed) {
+        return dueAtNanos.containsKey(feed);
+    }
+
     boolean mustWait(PartitionFeed feed, long nowNanos) {
         Long due = dueAtNanos.get(feed);
         return due != null && due - nowNanos > 0;
     }
 
     void sent(PartitionFeed feed, long ageMillis, long nowNanos) {
-        boolean paced = dueAtNanos.containsKey(feed);
-        if (paced || ageMillis >= DrainPace.LIVE_MILLIS) {
+        boolean paced = contains(feed);
+        boolean isYoung = ageMillis < DrainPace.LIVE_MILLIS;
+        boolean mayBeBacklog = isYoung && pace.isSourceBacklogArriving(nowNanos);
+        if (mayBeBacklog && feed.isFilledTo(0.5)) {
+            // The source broker's backlog could overflow the partition before the pace has followed it.
+            dueAtNanos.remove(feed);
+        } else if (paced || !isYoung || mayBeBacklog) {
             long wait = pace.charge(feed.queue(), nowNanos).toNanos();
             if (paced || wait > 0) {
                 dueAtNanos.put(feed, nowNanos + wait);

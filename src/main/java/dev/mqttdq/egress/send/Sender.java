@@ -144,6 +144,9 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Sends as much as the limits allow. */
     protected abstract void fill(PublishingConnection connection, ConnectorState state, boolean publishing);
 
+    /** Precedes each {@link #fill}, and runs about once a second while there is no connection. */
+    protected void watchBacklog(boolean sending) {}
+
     protected final @Nullable T oldestInflight() {
         return inflight.isEmpty() ? null : inflight.iterator().next();
     }
@@ -409,6 +412,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     public final void send(@Nullable PublishingConnection connection, ConnectorState state, boolean paused) {
         link.beginBatch(now());
         boolean publishing = state.isPublishing() && !paused;
+        watchBacklog(publishing && connection != null);
         if (connection != null) {
             fill(connection, state, publishing);
         }

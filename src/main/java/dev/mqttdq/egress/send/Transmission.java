@@ -1,14 +1,14 @@
 package dev.mqttdq.egress.send;
 
-import dev.mqttdq.mqtt.PublishExchange.CrossTopicWait;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.RetryPolicy;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.PublishExchange.CrossTopicWait;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.util.function.BiConsumer;

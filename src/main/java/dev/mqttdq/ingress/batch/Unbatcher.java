@@ -17,9 +17,9 @@ import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.TopicHash;
 import dev.mqttdq.message.TopicMove;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -401,7 +401,7 @@ public final class Unbatcher {
                 ApplicationMessage message = unpacked.get(i).afterWaiting(waited);
                 String key = PositionStore.recordKey(
                         topic, section.id(), at[i], superseding.contains(stream) ? stream.settledBelow() : 0);
-                int partition = TopicHash.partition(message.topic(), appends.size());
+                int partition = OrderKey.partition(message.topic(), appends.size());
                 long bytes = RecordSize.HEADER_BYTES + RecordSize.bound(message, key);
                 if (senderKeeps && !space.fits(topic, partition, bytes)) {
                     return i;

@@ -336,6 +336,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             return;
         }
         arrivalsAtEarlierCheck = arrivalsAtLastCheck;
+        if (context.primary()) {
+            context.monitor().absence().connected(connack.sessionPresent(), loop.nanoTime());
+        }
         if (connack.sessionPresent()) {
             backlog.resumed(loop.nanoTime());
         } else {
@@ -408,6 +411,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         publishState(false, false, phase.isDrained() ? null : problem);
         if (context.primary()) {
             context.dropWatch().disconnected(reason);
+            context.monitor().absence().disconnected(loop.nanoTime());
         }
     }
 

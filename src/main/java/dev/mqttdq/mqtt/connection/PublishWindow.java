@@ -1,21 +1,20 @@
 package dev.mqttdq.mqtt.connection;
 
-import java.util.function.LongSupplier;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.loop.RateLimit;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.Qos2Order;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**

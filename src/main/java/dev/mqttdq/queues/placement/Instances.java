@@ -5,7 +5,7 @@ import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -32,7 +32,7 @@ public interface Instances {
         return Collections.max(
                 instances,
                 Comparator.<ServerAddress>comparingInt(
-                                address -> TopicHash.partition(address + "/" + queue, Integer.MAX_VALUE))
+                                address -> OrderKey.partition(address + "/" + queue, Integer.MAX_VALUE))
                         .thenComparing(ServerAddress::toString));
     }
 

@@ -51,10 +51,16 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     /** A power failure can undo the last updates of a file's time, although its data is durable. */
     private static final long FILE_TIME_MARGIN_MILLIS = Duration.ofMinutes(1).toMillis();
 
+    /** With shared storage, the downtime of a bridge is about the time that another instance needs to take it over. */
+    private static final Duration FAILOVER = Duration.ofSeconds(10);
+
+    private static final Duration MAX_DOWNTIME = Duration.ofDays(365);
+
     private final InstantSource messageClock;
     private final LongSupplier nanoTime;
     private final @Nullable Catalog catalog;
     private final long buildMillis;
+    private final Duration downtime;
 
     /** The first stamp of this run, or of the wrong clock that a step in this run has corrected. */
     private long firstStamp;
@@ -139,6 +145,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         firstStamp = wall + alignment.offset();
         boolean overlapped =
                 stored.containsKey("reached") && skipOverlap(number(catalog, stored, "reached"), offset, lastWrite);
+        downtime = measureDowntime(wall, number(catalog, stored, "reached") - offset, lastWrite);
         boolean beforeSetback = setbacks.all().stream()
                 .anyMatch(setback -> wall + STEP_MILLIS < setback.firstStamp() - setback.offset());
         seemsBehind = behind || overlapped || beforeSetback;
@@ -152,6 +159,18 @@ public final class MessageClock implements AgeClock, AutoCloseable {
             // The first poll saves again. Otherwise the next run could begin with the same stamp as this one.
             saveAt = 0;
         }
+    }
+
+    /** @param savedAt the wall time at which the previous run has last saved the clock; 0 if it has not */
+    private static Duration measureDowntime(long wall, long savedAt, LongUnaryOperator lastWrite) {
+        long lastActive = Math.max(savedAt, lastWrite.applyAsLong(Long.MAX_VALUE));
+        long millis = lastActive <= 0 ? 0 : Math.max(0, wall - lastActive);
+        return Duration.ofMillis(Math.min(millis, MAX_DOWNTIME.toMillis()));
+    }
+
+    @Override
+    public Duration downtime() {
+        return downtime;
     }
 
     private Alignment align(long skew, long offset, StampCorrections corrections, StampCorrections downtimes) {
@@ -211,6 +230,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(messageClock.millis());
         catalog = null;
         buildMillis = 0;
+        downtime = FAILOVER;
         setbacks = new ClockSetbacks();
         alignment = align(0, 0, StampCorrections.NONE, StampCorrections.NONE);
     }

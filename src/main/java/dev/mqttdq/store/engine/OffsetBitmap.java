@@ -42,6 +42,10 @@ public final class OffsetBitmap {
         }
     }
 
+    public boolean contains(long offset) {
+        return ceiling(offset) == offset;
+    }
+
     /** Returns whether it was present. */
     public boolean remove(long offset) {
         RoaringBitmap chunk = size == 0 ? null : chunks.get(offset >> CHUNK_BITS);
@@ -56,7 +60,7 @@ public final class OffsetBitmap {
     }
 
     /** Removes those of {@code [from, to)}. */
-    void remove(long from, long to) {
+    public void remove(long from, long to) {
         for (long offset = ceiling(from); offset < to; offset = ceiling(offset)) {
             remove(offset);
         }
@@ -82,8 +86,8 @@ public final class OffsetBitmap {
         return size == 0 ? null : ceiling(Long.MIN_VALUE);
     }
 
-    /** The lowest offset from this one on, or {@link #NONE}. */
-    long ceiling(long offset) {
+    /** The lowest offset from this one on, or {@link Long#MAX_VALUE}. */
+    public long ceiling(long offset) {
         if (size == 0) {
             return NONE;
         }

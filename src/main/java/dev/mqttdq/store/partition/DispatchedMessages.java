@@ -36,7 +36,7 @@ final class DispatchedMessages {
     private final OffsetBitmap skipped = new OffsetBitmap();
 
     private final DelayedMessages delayed = new DelayedMessages();
-    /** The offsets of all undispatched messages before {@link #nextOffset}. */
+    /** The offsets of all undispatched messages before {@link #nextOffset}, and of those that went ahead of it. */
     private final OffsetBitmap behind = new OffsetBitmap();
 
     /** The deferred messages, which are not due until they are recalled. */
@@ -74,7 +74,7 @@ final class DispatchedMessages {
     /** The lowest offset that is neither dispatched nor settled; it may be past the last message. */
     long oldest() {
         Long waiting = first(behind);
-        return waiting == null ? neverDispatched() : waiting;
+        return waiting == null ? neverDispatched() : Math.min(waiting, neverDispatched());
     }
 
     /**
@@ -107,10 +107,15 @@ final class DispatchedMessages {
 
     private long neverDispatched() {
         nextOffset = settled.next(nextOffset);
-        while (byOffset.containsKey(nextOffset)) {
+        while (!isAvailable(nextOffset)) {
             nextOffset = settled.next(nextOffset + 1);
         }
         return nextOffset;
+    }
+
+    /** Whether an unsettled message of a bridge is neither dispatched nor deferred. */
+    boolean isAvailable(long offset) {
+        return !byOffset.containsKey(offset) && !deferred.contains(offset);
     }
 
     private @Nullable Long first(OffsetBitmap ranks) {
@@ -127,6 +132,14 @@ final class DispatchedMessages {
     }
 
     void add(long rank, StoredRecord record) {
+        addAhead(rank, record);
+        if (!grouped) {
+            nextOffset = Math.max(nextOffset, record.offset() + 1);
+        }
+    }
+
+    /** Dispatches a message although earlier ones may never have been dispatched. Those stay due. */
+    void addAhead(long rank, StoredRecord record) {
         long offset = record.offset();
         Dispatch earlier = byOffset.put(offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), null));
         Assert.state(earlier == null, "a message is dispatched twice");
@@ -137,9 +150,6 @@ final class DispatchedMessages {
         }
         skipped.remove(rank);
         behind.remove(offset);
-        if (!grouped) {
-            nextOffset = Math.max(nextOffset, offset + 1);
-        }
     }
 
     /** Makes a message due by its priority instead of its offset alone. */

@@ -2,9 +2,11 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.BacklogExpiry;
 import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -72,6 +74,21 @@ final class LogPartitionQueue implements PartitionQueue {
     @Override
     public void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
         inbox.offer(() -> worker.reads().pollGroups(maxMessages, maxBytes, listener));
+    }
+
+    @Override
+    public CompletableFuture<BacklogExpiry> scan(Overtaking overtaking) {
+        return submit(content -> content.scan(overtaking));
+    }
+
+    @Override
+    public void endScan() {
+        inbox.offerLazily(() -> worker.ifOpen(PartitionContent::endScan));
+    }
+
+    @Override
+    public void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        inbox.offer(() -> worker.reads().pollAhead(maxMessages, maxBytes, listener));
     }
 
     @Override

@@ -1,8 +1,11 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.BacklogExpiry;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionId;
+import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
@@ -10,7 +13,9 @@ import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.Totals;
+import dev.mqttdq.store.index.BacklogScan;
 import dev.mqttdq.store.index.GroupIndex;
+import dev.mqttdq.store.index.IndexBudget;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -34,6 +39,11 @@ final class PartitionContent {
     /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
     private static final int MAX_SKIPPED = 10_000;
 
+    /** Appends wait during each step of a scan. */
+    private static final int SCANNED_MESSAGES = 4_000;
+
+    private static final long SCANNED_BYTES = 1 << 20;
+
     private final PartitionId id;
 
     private final Settlements settled;
@@ -45,7 +55,11 @@ final class PartitionContent {
     private final StallWatch stalls;
     private final PartitionIndexes indexes;
     private final SupersededMessages superseded;
+    private final IndexBudget scanBudget;
     private PartitionSettings settings;
+
+    /** Null unless the reader has asked for it. */
+    private @Nullable BacklogScan scan;
 
     /** Whether the last dispatch stopped at {@link #MAX_SKIPPED}, so that more messages may be due already. */
     private boolean skipping;
@@ -61,6 +75,7 @@ final class PartitionContent {
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
+        this.scanBudget = context.scanBudget();
         this.superseded = new SupersededMessages(dispatched);
         this.indexes = new PartitionIndexes(context, settings, this, log, dispatched);
         this.limits = new LimitEnforcer(this, clock, settings);
@@ -116,6 +131,38 @@ final class PartitionContent {
             Append stored = messages.get(i);
             limits.becameDue(stored.message().arrivedAtMillis());
             indexes.stored(stored, firstOffset + i, sizes[i]);
+        }
+        if (scan != null) {
+            scan.stored(messages.subList(0, sizes.length), firstOffset);
+        }
+    }
+
+    /** See {@link PartitionQueue#scan}. */
+    BacklogExpiry scan(Overtaking overtaking) {
+        BacklogScan current = scan == null ? new BacklogScan(log.settled(), clock, scanBudget) : scan;
+        scan = current;
+        current.configure(overtaking, settings.limits().retentionMillis());
+        // A short backlog is then complete in the first result.
+        continueScan();
+        return current.expiry(totals().messages());
+    }
+
+    boolean isScanBehind() {
+        return scan != null && scan.nextOffset() < log.endOffset();
+    }
+
+    void continueScan() {
+        BacklogScan current = scan;
+        if (current != null) {
+            List<StoredMessage> page = browse(current.nextOffset(), SCANNED_MESSAGES, SCANNED_BYTES);
+            current.read(page, log.endOffset());
+        }
+    }
+
+    void endScan() {
+        if (scan != null) {
+            scan.close();
+            scan = null;
         }
     }
 
@@ -173,7 +220,7 @@ final class PartitionContent {
     void dispatch(PendingReads.Poll poll, long heldFrom, Predicate<StoredMessage> outdated, List<StoredMessage> batch) {
         indexes.build();
         GroupIndex groups = indexes.groups();
-        if (groups == null && poll.ofRequestedGroups()) {
+        if (groups == null && poll.kind() == PendingReads.Kind.REQUESTED_GROUPS) {
             return;
         }
         long now = clock.millis();
@@ -213,7 +260,7 @@ final class PartitionContent {
                     : now;
             // After a clock was set back, a message may seem to come from the future.
             if (heldUntil <= Math.max(now, due.arrivedAtMillis())) {
-                dispatched.add(rank, due);
+                markDispatched(poll, rank, due);
                 if (groups != null) {
                     groups.dispatched(due.offset());
                 }
@@ -227,11 +274,23 @@ final class PartitionContent {
         }
     }
 
+    private void markDispatched(PendingReads.Poll poll, long rank, StoredRecord record) {
+        if (scan != null && poll.kind() == PendingReads.Kind.AHEAD) {
+            dispatched.addAhead(rank, record);
+            scan.dispatchedAhead(record.offset());
+        } else {
+            dispatched.add(rank, record);
+        }
+    }
+
     private long nextRank(@Nullable GroupIndex groups, PendingReads.Poll poll) {
+        if (poll.kind() == PendingReads.Kind.AHEAD) {
+            return scan == null ? log.endOffset() : Math.min(log.endOffset(), scan.nextAhead(dispatched::isAvailable));
+        }
         if (groups == null) {
             return dispatched.due(log.endOffset());
         }
-        return poll.ofRequestedGroups() ? groups.nextRequested() : groups.next();
+        return poll.kind() == PendingReads.Kind.REQUESTED_GROUPS ? groups.nextRequested() : groups.next();
     }
 
     /** Nanoseconds until a message becomes due without any request. */
@@ -382,6 +441,7 @@ final class PartitionContent {
         } else {
             indexes.returned(offset);
             dispatched.release(offset, alternating);
+            requeued();
             limits.becameDue(message.arrivedAtMillis());
         }
     }
@@ -393,6 +453,13 @@ final class PartitionContent {
 
     void recall(long from) {
         dispatched.recall(from);
+        requeued();
+    }
+
+    private void requeued() {
+        if (scan != null) {
+            scan.requeued();
+        }
     }
 
     long deferred() {
@@ -404,6 +471,7 @@ final class PartitionContent {
 
         dispatched.outdated().forEach((offset, reason) -> settle(offset, Settlement.dropped(reason)));
         dispatched.rewind(inflight);
+        requeued();
         indexes.rewound();
         limits.recheckAge();
     }
@@ -490,6 +558,9 @@ final class PartitionContent {
         limits.settled(offset, offset + 1);
         dispatched.forgetDeferred(offset, offset + 1);
         settled.add(offset, bytes, settlement, wasDispatched);
+        if (scan != null) {
+            scan.settled(offset);
+        }
         indexes.removed(offset);
     }
 }

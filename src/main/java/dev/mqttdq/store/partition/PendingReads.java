@@ -16,7 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReads {
 
-    record Poll(int maxMessages, long maxBytes, boolean ofRequestedGroups, Consumer<List<StoredMessage>> listener) {}
+    /** Which messages a poll asks for. */
+    enum Kind {
+        NEXT,
+        REQUESTED_GROUPS,
+        AHEAD
+    }
+
+    record Poll(int maxMessages, long maxBytes, Kind kind, Consumer<List<StoredMessage>> listener) {}
 
     private record Fetch(long offset, Consumer<List<StoredMessage>> listener) {}
 
@@ -26,6 +33,7 @@ final class PendingReads {
 
     private @Nullable Poll poll;
     private @Nullable Poll groupPoll;
+    private @Nullable Poll aheadPoll;
     private @Nullable Consumer<List<Departure>> departurePoll;
     private long heldFrom = Long.MAX_VALUE;
     private Predicate<StoredMessage> outdated = message -> false;
@@ -36,11 +44,15 @@ final class PendingReads {
 
     /** Replaces any open poll. */
     void poll(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        poll = new Poll(maxMessages, maxBytes, false, listener);
+        poll = new Poll(maxMessages, maxBytes, Kind.NEXT, listener);
     }
 
     void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        groupPoll = new Poll(maxMessages, maxBytes, true, listener);
+        groupPoll = new Poll(maxMessages, maxBytes, Kind.REQUESTED_GROUPS, listener);
+    }
+
+    void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        aheadPoll = new Poll(maxMessages, maxBytes, Kind.AHEAD, listener);
     }
 
     void pollDepartures(Consumer<List<Departure>> listener) {
@@ -65,11 +77,12 @@ final class PendingReads {
 
     void withdrawPoll() {
         poll = null;
+        aheadPoll = null;
     }
 
     void withdrawAll() {
         groupPoll = null;
-        poll = null;
+        withdrawPoll();
         fetches.clear();
     }
 
@@ -83,6 +96,9 @@ final class PendingReads {
         }
         if (groupPoll != null) {
             dispatch(content, groupPoll);
+        }
+        if (aheadPoll != null) {
+            dispatch(content, aheadPoll);
         }
         if (poll != null) {
             dispatch(content, poll);
@@ -104,10 +120,10 @@ final class PendingReads {
         } finally {
             // Dispatched messages must reach the listener even if a later read has failed.
             if (!batch.isEmpty()) {
-                if (request.ofRequestedGroups()) {
-                    groupPoll = null;
-                } else {
-                    poll = null;
+                switch (request.kind()) {
+                    case NEXT -> poll = null;
+                    case REQUESTED_GROUPS -> groupPoll = null;
+                    case AHEAD -> aheadPoll = null;
                 }
                 context.callListener(() -> request.listener().accept(batch));
             }

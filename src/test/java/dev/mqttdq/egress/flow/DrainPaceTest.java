@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
+import dev.mqttdq.testkit.PaceInputs;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
@@ -81,12 +82,16 @@ class DrainPaceTest {
     }
 
     private DrainPace start() {
-        return new DrainPace(List.of(partition), () -> received, () -> Instant.ofEpochMilli(nowMillis), nanos());
+        return new DrainPace(
+                List.of(partition),
+                PaceInputs.receiving(() -> received),
+                () -> Instant.ofEpochMilli(nowMillis),
+                nanos());
     }
 
     private void sample(DrainPace pace, long afterMillis, boolean draining) {
         nowMillis += afterMillis;
-        pace.sample(draining, nanos());
+        pace.sample(draining ? PaceFactor.Sending.PACED : PaceFactor.Sending.CAUGHT_UP, nanos());
     }
 
     private long nanos() {

@@ -29,14 +29,20 @@ class SubscribedTopicsTest {
     }
 
     @Test
-    void aFullTableStopsGrowingAndLetsEveryTopicWait() {
+    void aFullTableStartsAgainAndMatchesNoOtherTopic() {
         topics("requests/%d", 70_000).forEach(subscribed::add);
-        subscribed.remove("requests/1");
 
-        assertThat(subscribed.toBytes()).hasSize(256 * 1024);
+        assertThat(subscribed.toBytes()).hasSize(4 * (70_000 - 65_536));
         assertThat(subscribed.contains("requests/69999")).isTrue();
-        assertThat(new SubscribedTopics(subscribed.toBytes()).contains("requests/69999"))
-                .isTrue();
+        assertThat(subscribed.contains("never/subscribed")).isFalse();
+    }
+
+    @Test
+    void aNewTopicWithoutASubscriberOutweighsNinetyNineWithOne() {
+        subscribed.missed("debug");
+        topics("requests/%d", 99).forEach(subscribed::add);
+
+        assertThat(subscribed.newTopicsNeeded()).isOne();
     }
 
     @RepeatedTest(5)

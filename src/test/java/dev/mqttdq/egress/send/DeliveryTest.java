@@ -36,6 +36,7 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
 import dev.mqttdq.testkit.MemoryQueue;
+import dev.mqttdq.testkit.PaceInputs;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,7 +91,8 @@ class DeliveryTest {
                     stored -> {},
                     (message, added) -> {},
                     new RetainedOrder(),
-                    () -> 0,
+                    PaceInputs.receiving(() -> 0),
+                    new LongAdder(),
                     new SubscribedTopics(),
                     topic -> false),
             new ConnectionLog("b", () -> 0),
@@ -98,7 +100,7 @@ class DeliveryTest {
             new RepeatedWarning(() -> 0),
             new HangUpEvidence("b", new BackOff(network.random()), 0),
             new AtomicReference<>(new RateLimit(0)),
-            new DrainPace(List.of(feed.queue()), () -> 0, InstantSource.system(), 0));
+            new DrainPace(List.of(feed.queue()), PaceInputs.receiving(() -> 0), InstantSource.system(), 0));
     private final MessageSender sender = new MessageSender(
             new Sender.Parts(context, loop, feeds, new CoalescedTask(loop, feed::recordPublished), new Owner()),
             settings);

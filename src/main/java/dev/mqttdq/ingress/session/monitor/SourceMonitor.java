@@ -3,6 +3,7 @@ package dev.mqttdq.ingress.session.monitor;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.RepeatedWarning;
+import dev.mqttdq.loop.SourceAbsence;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.status.Warning;
@@ -26,6 +27,7 @@ public final class SourceMonitor {
     private final String name;
     private final WarningRegistry warnings;
     private final RepeatedWarning echoWarnings;
+    private final SourceAbsence absence = new SourceAbsence();
 
     /** Whether the messages of a {@code $queue/} filter look like those of a real queue. Absent until one arrives. */
     private final Map<TopicFilter, Boolean> realQueues = new HashMap<>();
@@ -45,6 +47,10 @@ public final class SourceMonitor {
         this.name = name;
         warnings = new WarningRegistry(name, log, nanoTime);
         echoWarnings = new RepeatedWarning(nanoTime);
+    }
+
+    public SourceAbsence absence() {
+        return absence;
     }
 
     public WarningRegistry registry() {

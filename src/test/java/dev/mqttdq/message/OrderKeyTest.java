@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class TopicHashTest {
+class OrderKeyTest {
 
     /** Worked out outside Java. A version that changes one of them strands queued messages or breaks their order. */
     @ParameterizedTest
@@ -31,7 +31,7 @@ class TopicHashTest {
         "a/b/c/d, 64, 55"
     })
     void isTheSameInEveryVersion(String topic, int partitions, int partition) {
-        assertThat(TopicHash.partition(topic, partitions)).isEqualTo(partition);
+        assertThat(OrderKey.partition(topic, partitions)).isEqualTo(partition);
     }
 
     @ParameterizedTest
@@ -41,8 +41,7 @@ class TopicHashTest {
         "site/spBv1.0/g/DDATA/n/device, site/spBv1.0/g/n"
     })
     void hashesASparkplugTopicByGroupAndNode(String topic, String key) {
-        assertThat(TopicHash.partition(topic, Integer.MAX_VALUE))
-                .isEqualTo(TopicHash.partition(key, Integer.MAX_VALUE));
+        assertThat(OrderKey.partition(topic, Integer.MAX_VALUE)).isEqualTo(OrderKey.partition(key, Integer.MAX_VALUE));
     }
 
     @Test
@@ -63,7 +62,7 @@ class TopicHashTest {
     private static int busiestOfEight(IntFunction<String> topic) {
         int[] counts = new int[8];
         for (int i = 0; i < 8000; i++) {
-            counts[TopicHash.partition(topic.apply(i), counts.length)]++;
+            counts[OrderKey.partition(topic.apply(i), counts.length)]++;
         }
         return IntStream.of(counts).max().orElseThrow();
     }

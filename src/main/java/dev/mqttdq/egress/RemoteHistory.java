@@ -1,7 +1,9 @@
-package dev.mqttdq.egress.retry;
+package dev.mqttdq.egress;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.egress.flow.PaceFactor;
+import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
@@ -15,46 +17,69 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a bridge's {@link SubscribedTopics} in the catalog, so that they survive a kill during an outage. It writes
- * only after a change: when the remote is disconnected, when the bridge stops, and otherwise rarely. Thread-safe.
+ * Keeps what a bridge has learned about its remote in the catalog, so that it survives a kill during an outage: the
+ * {@link SubscribedTopics} and the {@link PaceFactor}. It writes only after a change: when the remote is disconnected,
+ * when the bridge stops, and otherwise rarely. Thread-safe.
  *
  * <pre>
- * bridge.subscribers/&lt;bridge&gt;.properties    server = the remote's address, topics = the hashes in Base64:
- *                                           the CRC32C of each topic's UTF-8, big-endian, sorted as signed numbers
+ * bridge.subscribers/&lt;bridge&gt;.properties
+ *   server                the remote's address
+ *   topics                in Base64, the CRC32C of each topic's UTF-8, big-endian, sorted as signed numbers
+ *   new_topics_needed     since version 2, like the following
+ *   pace_factor
+ *   longest_connection_s
  * </pre>
  */
-public final class StoredSubscribers {
+public final class RemoteHistory {
 
-    private static final Logger log = LoggerFactory.getLogger(StoredSubscribers.class);
+    private static final Logger log = LoggerFactory.getLogger(RemoteHistory.class);
 
     /** The catalog group of the documents. */
     public static final String GROUP = "bridge.subscribers";
 
     public static final Duration CHECK = Duration.ofSeconds(1);
 
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
     private static final String SERVER = "server";
     private static final String TOPICS = "topics";
+    private static final String NEW_TOPICS_NEEDED = "new_topics_needed";
+    private static final String PACE_FACTOR = "pace_factor";
+    private static final String LONGEST_CONNECTION = "longest_connection_s";
 
     /** Bounds the writes on a flapping link. */
     private static final long OUTAGE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     private static final long CONNECTED_INTERVAL_NANOS = Duration.ofMinutes(15).toNanos();
 
-    /** The topics at one server. */
-    private static final class Table {
+    /** What is known about one server. */
+    public static final class Server {
+        private final String address;
+        private final SubscribedTopics topics;
+        private final PaceFactor paceFactor;
+        private volatile long savedChanges;
+        private volatile PaceFactor.State savedFactor;
 
-        final String server;
-        final SubscribedTopics topics;
-        volatile long savedChanges;
-
-        Table(String server, SubscribedTopics topics) {
-            this.server = server;
-            this.topics = topics;
+        private Server(String address) {
+            this(address, new SubscribedTopics(), PaceFactor.State.NONE);
         }
 
-        boolean isSaved() {
-            return topics.changes() == savedChanges;
+        private Server(String address, SubscribedTopics topics, PaceFactor.State factor) {
+            this.address = address;
+            this.topics = topics;
+            paceFactor = new PaceFactor(factor);
+            savedFactor = factor;
+        }
+
+        public SubscribedTopics topics() {
+            return topics;
+        }
+
+        public PaceFactor paceFactor() {
+            return paceFactor;
+        }
+
+        private boolean isSaved() {
+            return topics.changes() == savedChanges && paceFactor.state().equals(savedFactor);
         }
     }
 
@@ -63,7 +88,7 @@ public final class StoredSubscribers {
     private final Executor blockingTasks;
     private final LongSupplier nanoTime;
     private final RepeatedWarning failures;
-    private volatile Table table;
+    private volatile Server known;
 
     /** Keeps a hung volume from collecting one thread for each save. */
     private volatile boolean saving;
@@ -73,7 +98,7 @@ public final class StoredSubscribers {
     private long nextConnectedSaveNanos;
 
     /** Blocks. */
-    public StoredSubscribers(BridgeSettings settings, Catalog catalog, Executor blockingTasks, LongSupplier nanoTime) {
+    public RemoteHistory(BridgeSettings settings, Catalog catalog, Executor blockingTasks, LongSupplier nanoTime) {
         bridge = settings.name();
         this.catalog = catalog;
         this.blockingTasks = blockingTasks;
@@ -82,11 +107,11 @@ public final class StoredSubscribers {
         nextOutageSaveNanos = nanoTime.getAsLong();
         // Most topics are learned soon after the start.
         nextConnectedSaveNanos = nextOutageSaveNanos + OUTAGE_INTERVAL_NANOS;
-        table = load(settings);
+        known = load(settings);
     }
 
     /** An unreadable document must not stop the bridge. */
-    private Table load(BridgeSettings settings) {
+    private Server load(BridgeSettings settings) {
         String server = settings.remote().server();
         String former = settings.renamedFrom();
         try {
@@ -97,8 +122,7 @@ public final class StoredSubscribers {
                 inherited = true;
             }
             if (server.equals(stored.getProperty(SERVER))) {
-                byte[] hashes = Base64.getDecoder().decode(stored.getProperty(TOPICS, ""));
-                Table loaded = new Table(server, new SubscribedTopics(hashes));
+                Server loaded = new Server(server, topicsIn(stored), factorIn(stored));
                 loaded.savedChanges = inherited ? -1 : 0;
                 return loaded;
             }
@@ -108,26 +132,38 @@ public final class StoredSubscribers {
                     bridge,
                     e.getMessage());
         }
-        return new Table(server, new SubscribedTopics());
+        return new Server(server);
+    }
+
+    private static SubscribedTopics topicsIn(Properties stored) {
+        byte[] hashes = Base64.getDecoder().decode(stored.getProperty(TOPICS, ""));
+        String needed = stored.getProperty(NEW_TOPICS_NEEDED);
+        return needed == null ? new SubscribedTopics(hashes) : new SubscribedTopics(hashes, Integer.parseInt(needed));
+    }
+
+    private static PaceFactor.State factorIn(Properties stored) {
+        return new PaceFactor.State(
+                Integer.parseInt(stored.getProperty(PACE_FACTOR, "1")),
+                Duration.ofSeconds(Integer.parseInt(stored.getProperty(LONGEST_CONNECTION, "0"))));
     }
 
     private Properties read(String name) {
         return VersionedProperties.read(catalog, key(name), VERSION).properties();
     }
 
-    /** The topics for new connectors. They start empty if the remote's server has changed. */
-    public SubscribedTopics at(BrokerSettings remote) {
-        if (!table.server.equals(remote.server())) {
-            table = new Table(remote.server(), new SubscribedTopics());
+    /** For new connectors. Nothing is known if the remote's server has changed. */
+    public Server at(BrokerSettings remote) {
+        if (!known.address.equals(remote.server())) {
+            known = new Server(remote.server());
         }
-        return table.topics;
+        return known;
     }
 
     /** Does not block. Call it after each {@link #CHECK}, on one loop. */
     public void saveIfDue(boolean connected) {
         long now = nanoTime.getAsLong();
         long due = connected ? nextConnectedSaveNanos : nextOutageSaveNanos;
-        if (saving || now - due < 0 || table.isSaved()) {
+        if (saving || now - due < 0 || known.isSaved()) {
             return;
         }
         if (!connected) {
@@ -146,17 +182,23 @@ public final class StoredSubscribers {
 
     /** Blocks, unless nothing has changed. After a failure, the next call tries again. */
     public synchronized void save() {
-        Table current = table;
+        Server current = known;
         if (current.isSaved()) {
             return;
         }
         long changes = current.topics.changes();
+        PaceFactor.State factor = current.paceFactor.state();
         Properties stored = new Properties();
-        stored.setProperty(SERVER, current.server);
+        stored.setProperty(SERVER, current.address);
         stored.setProperty(TOPICS, Base64.getEncoder().encodeToString(current.topics.toBytes()));
+        stored.setProperty(NEW_TOPICS_NEEDED, Integer.toString(current.topics.newTopicsNeeded()));
+        stored.setProperty(PACE_FACTOR, Integer.toString(factor.factor()));
+        stored.setProperty(
+                LONGEST_CONNECTION, Long.toString(factor.longestConnection().toSeconds()));
         try {
             new VersionedProperties(VERSION, stored).write(catalog, key(bridge));
             current.savedChanges = changes;
+            current.savedFactor = factor;
         } catch (StorageException e) {
             failures.warn(log, "Bridge {}: cannot save which topics have a subscriber: {}", bridge, e.getMessage());
         }

@@ -1,0 +1,115 @@
+package dev.mqttdq.egress.flow;
+
+import java.time.Duration;
+
+/**
+ * Multiplies the {@link DrainPace} on a link that is seldom up. A link that is up for a tenth of the time must carry
+ * ten times the input. A <em>cycle</em> lasts from the start of a paced drain to a later connect. The factor doubles if
+ * a connection has ended during that drain, and less than twice the cycle's input was sent. Thread-safe.
+ */
+public final class PaceFactor {
+
+    /** Keeps a flapping link from doubling the factor with each cut. */
+    private static final long MIN_CYCLE_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private static final int MAX_FACTOR = 1 << 16;
+
+    /**
+     * What is kept across restarts.
+     *
+     * @param longestConnection since the factor first doubled. A connection that lasts twice as long ends the factor.
+     */
+    public record State(int factor, Duration longestConnection) {
+        public static final State NONE = new State(1, Duration.ZERO);
+
+        public State {
+            if (factor < 1 || factor > MAX_FACTOR) {
+                throw new IllegalArgumentException("the pace factor " + factor + " is out of range");
+            }
+        }
+
+        private State after(Duration connection) {
+            // Whole seconds, so that similar connections cause no further write.
+            return connection.toSeconds() < longestConnection.toSeconds()
+                    ? this
+                    : new State(factor, Duration.ofSeconds(connection.toSeconds() + 1));
+        }
+    }
+
+    /** What the bridge does at the time of a sample. */
+    public enum Sending {
+        DISCONNECTED,
+        /** No limit holds a message back. */
+        CAUGHT_UP,
+        /** The link, or another limit than the pace, holds messages back. */
+        LIMITED,
+        PACED
+    }
+
+    private volatile State state;
+
+    private boolean connected;
+    private long connectedAtNanos;
+    private long disconnectedAtNanos;
+
+    /** Whether the pace has held back a backlog that has not ended since. */
+    private boolean draining;
+
+    private long cycleBeganNanos;
+    private long receivedInCycle;
+    private long sentInCycle;
+    private boolean doubledInCycle;
+
+    public PaceFactor(State stored) {
+        state = stored;
+    }
+
+    public State state() {
+        return state;
+    }
+
+    /** The counts are those since the previous sample. */
+    synchronized void sample(Sending sending, long received, long sent, long nowNanos) {
+        boolean isConnected = sending != Sending.DISCONNECTED;
+        boolean cycleIsLong = nowNanos - cycleBeganNanos >= MIN_CYCLE_NANOS;
+        if (!connected && draining && cycleIsLong) {
+            doubleIfTooSlow();
+        }
+        if (isConnected && !connected) {
+            connectedAtNanos = nowNanos;
+            draining &= !cycleIsLong;
+        } else if (connected && !isConnected) {
+            disconnectedAtNanos = nowNanos;
+            state = state.factor == 1 ? state : state.after(Duration.ofNanos(nowNanos - connectedAtNanos));
+        }
+        connected = isConnected;
+
+        if (sending == Sending.PACED && !draining) {
+            beginCycle(nowNanos);
+        }
+        draining &= sending != Sending.CAUGHT_UP;
+        receivedInCycle += received;
+        sentInCycle += sent;
+
+        if (isConnected && nowNanos - connectedAtNanos > 2 * state.longestConnection.toNanos()) {
+            state = State.NONE;
+        }
+    }
+
+    private void beginCycle(long nowNanos) {
+        draining = true;
+        cycleBeganNanos = nowNanos;
+        receivedInCycle = 0;
+        sentInCycle = 0;
+        doubledInCycle = false;
+    }
+
+    /** It does not wait for the next connect, because a vehicle may be switched off before that. */
+    private void doubleIfTooSlow() {
+        if (!doubledInCycle && sentInCycle < 2 * receivedInCycle && state.factor < MAX_FACTOR) {
+            doubledInCycle = true;
+            long drained = Math.min(disconnectedAtNanos - connectedAtNanos, disconnectedAtNanos - cycleBeganNanos);
+            state = new State(2 * state.factor, state.longestConnection).after(Duration.ofNanos(drained));
+        }
+    }
+}
