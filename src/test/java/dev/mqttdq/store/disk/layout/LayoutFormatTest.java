@@ -3,7 +3,7 @@ package dev.mqttdq.store.disk.layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.file.Disk;
-import dev.mqttdq.message.TopicHash;
+import dev.mqttdq.message.OrderKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class LayoutFormatTest {
         "spBv1.0/STATE/scada, 14"
     })
     void anEdgeNodeStaysInItsStoredPartition(String topic, int partition) {
-        assertThat(TopicHash.partition(topic, 64)).isEqualTo(partition);
+        assertThat(OrderKey.partition(topic, 64)).isEqualTo(partition);
     }
 
     @Test
