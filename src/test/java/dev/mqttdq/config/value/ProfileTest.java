@@ -87,6 +87,15 @@ class ProfileTest {
     }
 
     @Test
+    void emqxCloudServerlessLimitsThePayload() {
+        assertThat(ConfigurationSources.valid("", "server = \"mqtts://x.emqxsl.com\"")
+                        .remote()
+                        .limits()
+                        .payload())
+                .isEqualTo(1 << 20);
+    }
+
+    @Test
     void emqxCloudDedicatedHasAPlainPortAndItsOwnSizeLimit() {
         String dedicated = "server = \"x.eu-central-1.emqx.cloud:1883\"";
 
