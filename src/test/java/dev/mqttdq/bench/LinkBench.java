@@ -27,7 +27,8 @@ import org.springframework.util.FileSystemUtils;
  * {@code KBIT:RTT_MS}, {@code release [KBIT:RTT_MS...]} to compare with the last release instead of mosquitto,
  * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
  * {@code retained [LINES...]} for the {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the
- * {@link FlappingLinkBench}, {@code storms [SECONDS]} for the {@link ReconnectStormBench}, or
+ * {@link FlappingLinkBench}, {@code current [READINGS]} for the {@link CurrentFirstBench},
+ * {@code storms [SECONDS]} for the {@link ReconnectStormBench}, or
  * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
 final class LinkBench {
@@ -35,7 +36,6 @@ final class LinkBench {
     private static final int PAYLOAD_BYTES = 256;
     private static final int PHASE_SECONDS = Scale.of(10, 1);
     private static final String CONFIG = """
-            defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
             bridges.bulk { remote = far, filter_topic = "devices/#", remote_topic = "${topic}" }
@@ -59,6 +59,10 @@ final class LinkBench {
         List<String> rest = Stream.of(args).skip(1).toList();
         if (args.length > 0 && args[0].equals("flapping")) {
             FlappingLinkBench.print(rest.isEmpty() ? 120 : Integer.parseInt(rest.get(0)));
+            return;
+        }
+        if (args.length > 0 && args[0].equals("current")) {
+            CurrentFirstBench.print(rest.isEmpty() ? 400_000 : Integer.parseInt(rest.get(0)));
             return;
         }
         if (args.length > 0 && args[0].equals("storms")) {

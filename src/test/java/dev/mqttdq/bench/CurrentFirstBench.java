@@ -1,0 +1,206 @@
+package dev.mqttdq.bench;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.mqttdq.testkit.EmulatedLink;
+import dev.mqttdq.testkit.LoadClient;
+import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Publisher;
+import dev.mqttdq.testkit.Releases;
+import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Subscriber;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Measures how soon current messages pass a backlog on the same bridge, and the rate of mixed QoS on one partition.
+ * Each figure stands beside mosquitto's bridge or the last release.
+ */
+final class CurrentFirstBench {
+
+    private static final int PAYLOAD_BYTES = 256;
+    private static final int SLOW_BACKLOG = Scale.of(10_000, 100);
+    private static final int MIXED_MESSAGES = Scale.of(640, 20);
+    private static final String ALARM = "devices/alarm";
+
+    /** A busy topic of the {@link LoadClient}. */
+    private static final String READING = "devices/1/temperature";
+
+    private static final String CONFIG = """
+            local.server = "%s"
+            remotes.far.server = "127.0.0.1:%d"
+            bridges.bulk { remote = far, filter_topic = "devices/#", %s }
+            """;
+
+    /** Seconds, from the start of a drain. */
+    private record Times(double current, double drain) {}
+
+    /** The service, with its data directory. */
+    private record Site(Path data, ServiceProcess.Builder builder) implements AutoCloseable {
+
+        static Site of(Mosquitto local, int remotePort, String settings) throws IOException {
+            Path data = Files.createTempDirectory("current-first-bench");
+            return new Site(
+                    data,
+                    ServiceProcess.builder("current-first-bench", data)
+                            // The default; tests turn the optimizing compiler off.
+                            .jvmOption("-XX:TieredStopAtLevel=4")
+                            .jvmOption("-Xmx128m")
+                            .config(CONFIG.formatted(local.address(), remotePort, settings)));
+        }
+
+        @Override
+        public void close() throws IOException {
+            FileSystemUtils.deleteRecursively(data);
+        }
+    }
+
+    private CurrentFirstBench() {}
+
+    static void print(int readings) throws Exception {
+        System.out.println("| Measurement | mqtt-dq | Beside it |\n|---|---:|---:|");
+        Times alarm = onSlowLink("", ALARM, builder -> builder);
+        Times released = onSlowLink("", ALARM, builder -> builder.release(Releases.LATEST));
+        row(
+                "A new alarm behind %,d messages, at 256 kbit/s and 200 ms".formatted(SLOW_BACKLOG),
+                alarm.current,
+                "mosquitto",
+                mosquittoOnSlowLink().current);
+        row("The whole of that drain", alarm.drain, "Last release", released.drain);
+        Times reading = onSlowLink("live_first = true", READING, builder -> builder);
+        row("A new reading on that link, with `live_first`", reading.current, "Last release", released.current);
+        row(
+                "%d messages of alternating QoS 1 and 2 on one partition, over 300 ms".formatted(MIXED_MESSAGES),
+                mixedQos(true),
+                "mosquitto",
+                mixedQos(false));
+        System.out.printf(
+                "| An alarm among %,d readings, after a restart with a 128 MB heap | %.2f s | |%n",
+                readings, alarmAfterRestart(readings));
+    }
+
+    private static void row(String title, double seconds, String other, double otherSeconds) {
+        System.out.printf("| %s | %.2f s | %s: %.2f s |%n", title, seconds, other, otherSeconds);
+    }
+
+    private static EmulatedLink slowLink(Mosquitto remote) throws IOException {
+        return new EmulatedLink(remote.port(), 256_000, Duration.ofMillis(200), Duration.ofSeconds(30));
+    }
+
+    private static Times onSlowLink(String settings, String topic, UnaryOperator<ServiceProcess.Builder> version)
+            throws Exception {
+        try (Mosquitto remote = LinkBench.broker(20);
+                Mosquitto local = LinkBench.broker(1_000);
+                EmulatedLink link = slowLink(remote);
+                Site site = Site.of(local, link.port(), settings);
+                ServiceProcess service = version.apply(site.builder).start().awaitReady()) {
+            service.status().awaitOk("bulk");
+            LinkBench.operate(service, "pause");
+            return drain(local, remote, topic, () -> {
+                service.status().await("bulk", stats -> stats.enqueue() >= SLOW_BACKLOG);
+                TimeUnit.SECONDS.sleep(Scale.of(30, 0));
+                LinkBench.operate(service, "resume");
+            });
+        }
+    }
+
+    private static Times mosquittoOnSlowLink() throws Exception {
+        try (Mosquitto remote = LinkBench.broker(20);
+                EmulatedLink link = slowLink(remote);
+                Mosquitto local = bridging(link, 1)) {
+            return drain(local, remote, ALARM, () -> {});
+        }
+    }
+
+    private static Mosquitto bridging(EmulatedLink link, int qos) {
+        return LinkBench.broker(
+                20, "connection bulk", "address 127.0.0.1:" + link.port(), "topic devices/# out " + qos);
+    }
+
+    private interface Step {
+        void run() throws InterruptedException;
+    }
+
+    /** Publishes one message to the topic three seconds into the drain of a backlog. */
+    private static Times drain(Mosquitto local, Mosquitto remote, String topic, Step begin) throws Exception {
+        try (LoadClient publisher = new LoadClient(local.port(), "publisher");
+                Subscriber subscriber = Subscriber.to(remote, "devices/#");
+                Publisher device = Publisher.to(local)) {
+            publisher.publish(SLOW_BACKLOG, 1, PAYLOAD_BYTES);
+            begin.run();
+            long began = System.nanoTime();
+            TimeUnit.SECONDS.sleep(Scale.of(3, 0));
+            long raised = System.nanoTime();
+            device.publish(topic, 1);
+            double current = secondsUntil(
+                    raised,
+                    () -> subscriber.log().arrivals(topic).stream()
+                            .anyMatch(arrival -> arrival.payload().length != PAYLOAD_BYTES));
+            return new Times(current, secondsUntil(began, () -> subscriber.log().size() > SLOW_BACKLOG));
+        }
+    }
+
+    private static double mixedQos(boolean ofService) throws Exception {
+        try (Mosquitto remote = LinkBench.broker(20);
+                EmulatedLink link =
+                        new EmulatedLink(remote.port(), 10_000_000, Duration.ofMillis(300), Duration.ofSeconds(30));
+                Mosquitto local = ofService ? LinkBench.broker(1_000) : bridging(link, 2);
+                Site site = Site.of(local, link.port(), "buffer_pool_size = 1, pool_size = 1");
+                ServiceProcess service = ofService ? site.builder.start().awaitReady() : null;
+                Subscriber subscriber = Subscriber.to(remote, "devices/#");
+                Publisher device = Publisher.to(local)) {
+            if (service != null) {
+                service.status().awaitOk("bulk");
+            }
+            TimeUnit.SECONDS.sleep(2);
+            long began = System.nanoTime();
+            for (int index = 0; index < MIXED_MESSAGES; index++) {
+                device.publish("devices/" + index % 2, 1 + index % 2);
+                TimeUnit.MILLISECONDS.sleep(30);
+            }
+            return secondsUntil(began, () -> subscriber.log().distinct() == MIXED_MESSAGES);
+        }
+    }
+
+    /** After a restart the backlog has to be read. Otherwise the bridge has counted its topics while storing it. */
+    private static double alarmAfterRestart(int readings) throws Exception {
+        try (Mosquitto remote = LinkBench.broker(20);
+                Mosquitto local = LinkBench.broker(1_000);
+                Site site = Site.of(local, remote.port(), "max_publish_rate = 200");
+                Subscriber subscriber = Subscriber.to(remote, ALARM)) {
+            try (ServiceProcess service = site.builder.start().awaitReady();
+                    LoadClient publisher = new LoadClient(local.port(), "publisher");
+                    Publisher device = Publisher.to(local)) {
+                service.status().awaitOk("bulk");
+                LinkBench.operate(service, "pause");
+                for (int sent = 0; sent < readings; ) {
+                    int part = Math.min(100_000, readings - sent);
+                    publisher.publishJson(part, 1, 100);
+                    sent += part;
+                    int expected = sent;
+                    service.status().await("bulk", stats -> stats.enqueue() >= expected);
+                }
+                device.publish(ALARM, 1);
+                service.status().await("bulk", stats -> stats.enqueue() > readings);
+                service.terminate();
+            }
+            try (ServiceProcess service = site.builder.start().awaitReady()) {
+                LinkBench.operate(service, "resume");
+                return secondsUntil(System.nanoTime(), () -> subscriber.log().size() > 0);
+            }
+        }
+    }
+
+    private static double secondsUntil(long sinceNanos, Callable<Boolean> condition) {
+        await().atMost(Duration.ofMinutes(10))
+                .pollInterval(Duration.ofMillis(10))
+                .until(condition);
+        return (System.nanoTime() - sinceNanos) / 1e9;
+    }
+}
