@@ -25,7 +25,7 @@ commonLabels: {}
 nodeName: ""
 
 # With the disk engine, each replica has its own volume, which remains after a scale-down, and more than one replica
-# requires shared subscriptions at the broker and the login Secret. 0 stops the service.
+# requires shared subscriptions at the broker, cluster.order and the login Secret. 0 stops the service.
 replicaCount: 1
 
 # The storage engine. A change restarts the pods.
@@ -74,6 +74,9 @@ cluster:
   enabled: false
   # Group name of the shared subscriptions. Defaults to the full name.
   shareGroup: ""
+  # Required with several replicas on the disk engine, which share each topic's messages: unordered accepts that they can
+  # overtake each other, and byBroker declares that the broker assigns each topic to one replica. Kafka keeps the order.
+  order: ""
 
 # On scale-down, a removed replica unsubscribes and delivers its backlog before it exits.
 drain:
@@ -82,31 +85,26 @@ drain:
   # Drain timeout. Remaining messages stay on the volume until the replica returns.
   deadlineSeconds: 60
 
-# The set of default settings, which overrides the one in config. Use v2 for a new release: v1 does not verify the
-# certificates of brokers. If this is empty and you leave config alone, then application, extraArgs, extraEnv,
-# extraEnvFrom and queues.listener.enabled each select v1, so that an upgrade keeps its client IDs.
+# Has no effect. Only v2 is accepted.
 defaults: ""
 
 # The configuration file, in HOCON. Changes apply without a restart. The value "${EMQXDQ_NAME}" is read from the key
 # EMQXDQ_NAME of the Secret in secrets.environment.
 config: |
-  defaults = v2
   local {
     server = "mosquitto:1883"
   }
   remotes {
     # cloud {
-    #   server = "broker.example.com:8883"
+    #   server = "mqtts://broker.example.com"
     #   username = "site-1"
     #   password = "${EMQXDQ_CLOUD_PASSWORD}"
-    #   ssl.enable = true
     # }
   }
   bridges {
     # to-cloud {
     #   remote = cloud
     #   filter_topic = "devices/#"
-    #   remote_topic = "site-1/${topic}"
     # }
   }
   # queues {
@@ -166,7 +164,7 @@ queues:
 secrets:
   # Secret with the API credentials (keys username and password) and the cluster secret (key cluster). The cluster
   # secret allows reading status and consuming, creating and deleting queues, and with Kafka operating bridges.
-  # Defaults to the full name plus -login. Without it, the service logs a generated password at each start.
+  # Defaults to the full name plus -login. Without it, the service keeps a generated password in /data/operator-password.
   login: ""
   # Creates the login Secret with random values and keeps them across upgrades. Do not use it with tools that only
   # render the chart, such as Argo CD: each rendering would generate new values.

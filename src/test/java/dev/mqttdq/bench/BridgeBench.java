@@ -38,7 +38,6 @@ final class BridgeBench {
     static final long TICKS_PER_SECOND = 100;
     /** The local broker, the remote one, and {@code proto_ver} towards it. */
     static final String CONFIG = """
-            defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
             local { server = "%s" }
             remotes { far { server = "%s" } }
             bridges { bench { remote = far, filter_topic = "devices/#", remote_topic = "fwd/${topic}", proto_ver = %s } }

@@ -42,7 +42,6 @@ final class CapacityBench {
     private static final int SPEED_WINDOW = 1_000;
 
     private static final String CONFIG = """
-            defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
             remotes.far.server = "%s"
             bridges.bench { source = listener, remote = far, filter_topic = "#", remote_topic = "${topic}"
               max_publish_rate = 0, buffer_pool_size = %d, queue.max_total_bytes = %dMB }

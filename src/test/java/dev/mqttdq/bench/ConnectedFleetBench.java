@@ -219,7 +219,6 @@ final class ConnectedFleetBench {
                         + " { source = listener, group_levels = 2, topic_filter = \"devices/+/" + queue + "/#\" }\n")
                 .collect(Collectors.joining());
         return builder.config(declared + String.format(Locale.ROOT, """
-                defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
                 listener {
                   address = "127.0.0.1"
                   port = %d

@@ -50,7 +50,6 @@ final class QueueBench {
         return ServiceProcess.builder("queue-bench-" + data.getFileName(), data)
                 .program(Launch.java(List.of("-Xmx256m")))
                 .config("""
-    defaults = v2   # gives 0.14.0 the same settings, for a fair comparison
     listener {
       port = %d
       allow_anonymous = true

@@ -125,7 +125,8 @@ class KafkaFormatIT {
                 "c13f3419",
                 "6fdeb241",
                 "8abb615a",
-                "6bb7d018"
+                "6bb7d018",
+                "33cf3d2f"
             })
     @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
