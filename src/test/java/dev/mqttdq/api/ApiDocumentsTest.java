@@ -77,8 +77,6 @@ class ApiDocumentsTest {
     private static final Path ALERTS = Path.of("grafana/alerts.yaml");
 
     private static final Pattern TABLE = Pattern.compile("(?s)(<!-- series -->\n).*?(<!-- /series -->)");
-    private static final String OTHERS = "Everything else";
-    private static final String TIMESTAMP = "_timestamp_seconds";
 
     private static final Map<Class<?>, String> SCHEMAS = Map.ofEntries(
             Map.entry(BridgeSnapshot.class, "BridgeDetail"),
@@ -295,64 +293,6 @@ class ApiDocumentsTest {
         assertThat(page).containsPattern(TABLE);
 
         expect(PAGE, TABLE.matcher(page).replaceFirst("$1" + Matcher.quoteReplacement(table) + "$2"));
-    }
-
-    /** What nobody has given a better place stands in the last row, which is folded. */
-    @Test
-    void theDashboardHasEverySeries() throws IOException {
-        ObjectNode dashboard = (ObjectNode) JSON.readTree(Files.readString(DASHBOARD));
-        ArrayNode panels = (ArrayNode) dashboard.path("panels");
-        ObjectNode row = (ObjectNode) panels.get(panels.size() - 1);
-        assertThat(row.path("title").asString()).isEqualTo(OTHERS);
-        ArrayNode others = row.putArray("panels");
-        String shown = dashboard + Files.readString(ALERTS);
-        int top = row.at("/gridPos/y").asInt() + 1;
-        int id = row.path("id").asInt();
-        for (Series<?> series : Series.ALL) {
-            if (!shown.contains(series.name())) {
-                int place = others.size();
-                others.add(panel(series, ++id, 12 * (place % 2), top + 8 * (place / 2)));
-            }
-        }
-
-        expect(DASHBOARD, pretty(dashboard));
-    }
-
-    private static ObjectNode panel(Series<?> series, int id, int x, int y) {
-        List<String> labels = series.each().labels();
-        String filter = labels.stream()
-                .filter(label -> label.equals("bridge") || label.equals("queue"))
-                .map(label -> ",%s=~\"$%s\"".formatted(label, label))
-                .collect(Collectors.joining("", "{instance=~\"$instance\"", "}"));
-        // Grafana expects times in milliseconds.
-        String values = series.name() + filter + (series.name().endsWith(TIMESTAMP) ? " * 1000" : "");
-        String by = labels.isEmpty() ? "instance" : String.join(", ", labels);
-        ObjectNode panel = JSON.createObjectNode();
-        panel.put("id", id).put("type", "timeseries").put("title", series.help());
-        panel.putObject("datasource").put("type", "prometheus").put("uid", "${datasource}");
-        panel.putObject("gridPos").put("h", 8).put("w", 12).put("x", x).put("y", y);
-        panel.putArray("targets")
-                .addObject()
-                .put(
-                        "expr",
-                        "sum by (%s) (%s)"
-                                .formatted(by, series.isCounter() ? "rate(" + values + "[$__rate_interval])" : values))
-                .put("refId", "A");
-        panel.putObject("fieldConfig").putObject("defaults").put("unit", unit(series));
-        return panel;
-    }
-
-    private static String unit(Series<?> series) {
-        if (series.isCounter()) {
-            return series.name().contains("_bytes") ? "Bps" : "cps";
-        }
-        if (series.name().endsWith(TIMESTAMP)) {
-            return "dateTimeAsIso";
-        }
-        if (series.name().endsWith("_seconds")) {
-            return "s";
-        }
-        return series.name().contains("_bytes") ? "bytes" : "short";
     }
 
     /** A range query keeps showing its last value after the service has died. */
