@@ -85,7 +85,11 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         openOrphans = new OpenOrphans(context, this::reconcileSoon);
         copies = new OrphanCopies(context);
         traffic = new MonthlyTraffic(
-                context.network().meters(), context.engine().catalog(), context.systemClock(), context.nanoTime());
+                context.network().meters(),
+                context.engine().catalog(),
+                context.systemClock(),
+                context.nanoTime(),
+                context.network().platform().waiter());
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
@@ -225,7 +229,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
             boolean isTaken =
                     sessions.stream().anyMatch(session -> session.bridge().equals(bridge));
             List<Session> own = isTaken || isEnabled(bridge) ? List.of() : sessionsOf(bridge, brokers);
-            logs.find(name).ifPresent(root -> {
+            openOrphans.rootOf(name).or(() -> logs.find(name)).ifPresent(root -> {
                 sessions.addAll(own);
                 queues.add(new Wanted(name, root, own.isEmpty() ? null : own.get(0)));
             });

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -129,6 +130,14 @@ final class OpenOrphans {
 
     private @Nullable Lease leaseOf(LogId root) {
         return context.engine().ownership().lease(root);
+    }
+
+    /** Empty unless it is open. Unlike a search, this does not wait for a volume that hangs. */
+    Optional<LogId> rootOf(String name) {
+        return open.values().stream()
+                .filter(orphan -> orphan.name.equals(name))
+                .map(orphan -> orphan.root)
+                .findFirst();
     }
 
     /** A bridge has set its queue aside. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.lifecycle;
 
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
@@ -15,7 +16,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +56,7 @@ public final class MonthlyTraffic implements AutoCloseable {
     private final Catalog catalog;
     private final InstantSource clock;
     private final LongSupplier nanoTime;
+    private final Waiter waiter;
 
     private volatile Totals totals;
     private @Nullable Save pending;
@@ -63,7 +64,9 @@ public final class MonthlyTraffic implements AutoCloseable {
     private long revision;
     private boolean failing;
 
-    public MonthlyTraffic(LinkMeters meters, Catalog catalog, InstantSource clock, LongSupplier nanoTime) {
+    public MonthlyTraffic(
+            LinkMeters meters, Catalog catalog, InstantSource clock, LongSupplier nanoTime, Waiter waiter) {
+        this.waiter = waiter;
         this.meters = meters;
         this.catalog = catalog;
         this.clock = clock;
@@ -212,11 +215,7 @@ public final class MonthlyTraffic implements AutoCloseable {
         totals = withReadings(totals);
         finishSave();
         if (pending == null && !totals.unsaved.isEmpty()) {
-            beginSave()
-                    .result
-                    .handle((done, failure) -> done)
-                    .completeOnTimeout(null, CLOSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
-                    .join();
+            waiter.awaitAll(List.of(beginSave().result), CLOSE_TIMEOUT);
             finishSave();
         }
     }

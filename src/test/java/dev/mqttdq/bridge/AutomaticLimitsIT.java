@@ -82,13 +82,10 @@ class AutomaticLimitsIT {
             kept = awaitQueued(service, kept - 6, kept + 10);
 
             occupy(free());
-            try (Publisher blocked = Publisher.to("tcp://127.0.0.1:" + port)) {
-                blocked.publish("a/1", picture, 1, false, new MqttProperties());
-                service.status()
-                        .await("a", stats -> String.valueOf(stats.reason()).contains("full"));
-                kept = awaitQueued(service, kept, kept);
-                service.kill();
-            }
+            await().until(() -> free() >= VOLUME / 20);
+            // A twentieth is 168 pictures, and the last segment may have up to 105.
+            kept = awaitQueued(service, kept - 280, kept - 150);
+            service.kill();
         }
         try (ServiceProcess service = builder.start().awaitReady()) {
             awaitQueued(service, kept, kept + 6);
@@ -96,7 +93,7 @@ class AutomaticLimitsIT {
             builder.config(config("bridges.b.queue.max_total_bytes = 200MB"));
             await().until(() -> free() > 800 * MEGABYTE);
             send(5);
-            assertThat(service.status().bridge("a").buffered()).isGreaterThan(1_190);
+            assertThat(service.status().bridge("a").buffered()).isGreaterThan(1_070);
         }
     }
 

@@ -102,7 +102,9 @@ class StatusOfLossIT {
                 LoadClient publisher = new LoadClient(local.port(), "publisher")) {
             service.status().awaitOk("b");
             publisher.publish(1, 1, 600_000);
-            service.status().await("b", stats -> String.valueOf(stats.reason()).contains("acknowledged none"));
+            // Longer than a stall would take to show.
+            await().atMost(Duration.ofMinutes(2)).until(() -> link.bytesDelivered() > 400_000);
+            assertThat(service.status().bridge("b").status()).isEqualTo("ok");
             await().atMost(Duration.ofMinutes(3))
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> service.status().bridge("b").publish() == 1);

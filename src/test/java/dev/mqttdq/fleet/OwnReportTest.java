@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.lifecycle.MonthlyTraffic;
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.store.disk.DiskEngine;
@@ -86,7 +87,8 @@ class OwnReportTest {
                 () -> Optional.of(EXPIRY),
                 Optional::empty,
                 () -> false,
-                new MonthlyTraffic(new LinkMeters(), engine.catalog(), InstantSource.system(), System::nanoTime));
+                new MonthlyTraffic(
+                        new LinkMeters(), engine.catalog(), InstantSource.system(), System::nanoTime, Waiter.BLOCKING));
     }
 
     /** As headquarters reads it. */

@@ -2,6 +2,7 @@ package dev.mqttdq.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.loop.Waiter;
 import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.testkit.InMemory;
@@ -27,7 +28,7 @@ class MonthlyTrafficTest {
 
     private MonthlyTraffic start() {
         meters = new LinkMeters();
-        return new MonthlyTraffic(meters, new DiskCatalog(directory), () -> now, () -> nanos);
+        return new MonthlyTraffic(meters, new DiskCatalog(directory), () -> now, () -> nanos, Waiter.BLOCKING);
     }
 
     private void carry(MonthlyTraffic traffic, long bytes, Duration time) {

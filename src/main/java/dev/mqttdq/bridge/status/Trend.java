@@ -1,6 +1,6 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.store.SegmentSizes;
+import dev.mqttdq.store.engine.SegmentSizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

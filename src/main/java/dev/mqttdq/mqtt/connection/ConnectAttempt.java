@@ -15,6 +15,7 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
+import dev.mqttdq.mqtt.transport.ByteMeter;
 import dev.mqttdq.mqtt.transport.Tunnels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;

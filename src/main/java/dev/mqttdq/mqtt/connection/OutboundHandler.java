@@ -6,6 +6,7 @@ import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.transport.ByteMeter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -45,9 +46,6 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     private static final int MAX_BYTES_WITHOUT_REQUEST = 32 << 10;
     /** Bounds the cost of confirming a stream of QoS 0 messages. */
     private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
-
-    /** Netty adds this to the pending byte count for each queued write. */
-    private static final int WRITE_OVERHEAD = 96;
 
     private final Channel channel;
     private final TransferProgress progress;
@@ -438,13 +436,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     /** Partial writes are visible only in the outbound buffer; Netty's IdleStateHandler reads it too. */
     private long pendingBytes() {
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        return buffer == null ? 0 : pendingBytes(buffer);
-    }
-
-    /** The bytes that the socket has not accepted yet. */
-    static long pendingBytes(ChannelOutboundBuffer buffer) {
-        long overhead = (long) WRITE_OVERHEAD * buffer.size();
-        return Math.max(0, buffer.totalPendingWriteBytes() - buffer.currentProgress() - overhead);
+        return buffer == null ? 0 : ByteMeter.pendingBytes(buffer);
     }
 
     /** Whether a ping may be queued behind data that is still in transit. */

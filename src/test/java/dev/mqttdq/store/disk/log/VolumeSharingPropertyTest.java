@@ -139,7 +139,7 @@ class VolumeSharingPropertyTest {
 
         Log(Growth growth, Random random) {
             this.growth = growth;
-            bytesPerStep = (long) (total / 40 / Math.pow(100, random.nextDouble()));
+            bytesPerStep = (long) (total / 40.0 / Math.pow(100, random.nextDouble()));
             limit = new AutomaticLimit(this, () -> VolumeSpace.of(disk, Path.of("model")), pressure, clock);
             limit.configure(
                     switch (growth) {

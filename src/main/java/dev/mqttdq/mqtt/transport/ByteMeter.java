@@ -1,4 +1,4 @@
-package dev.mqttdq.mqtt.connection;
+package dev.mqttdq.mqtt.transport;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
@@ -12,17 +12,20 @@ import java.util.concurrent.atomic.LongAdder;
  * Counts the bytes of one socket in both directions. It sits below TLS, and counts outgoing bytes only once the socket
  * has accepted them: a large message that a disconnect interrupts counts only in part.
  */
-final class ByteMeter extends ChannelDuplexHandler {
+public final class ByteMeter extends ChannelDuplexHandler {
 
     /** Netty reports no partial write, so the count is sampled while one is pending. */
     private static final long SAMPLE_MILLIS = 100;
+
+    /** Netty adds this to the pending byte count for each queued write. */
+    private static final int WRITE_OVERHEAD = 96;
 
     private final LongAdder total;
     private long queued;
     private long counted;
     private boolean sampling;
 
-    ByteMeter(LongAdder total) {
+    public ByteMeter(LongAdder total) {
         this.total = total;
     }
 
@@ -50,7 +53,7 @@ final class ByteMeter extends ChannelDuplexHandler {
         if (buffer == null || !ctx.channel().isActive()) {
             return;
         }
-        long written = queued - OutboundHandler.pendingBytes(buffer);
+        long written = queued - pendingBytes(buffer);
         if (written > counted) {
             total.add(written - counted);
             counted = written;
@@ -59,6 +62,12 @@ final class ByteMeter extends ChannelDuplexHandler {
             sampling = true;
             var unused = ctx.executor().schedule(() -> sample(ctx), SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
         }
+    }
+
+    /** The bytes that the socket has not accepted yet. */
+    public static long pendingBytes(ChannelOutboundBuffer buffer) {
+        long overhead = (long) WRITE_OVERHEAD * buffer.size();
+        return Math.max(0, buffer.totalPendingWriteBytes() - buffer.currentProgress() - overhead);
     }
 
     private void sample(ChannelHandlerContext ctx) {

@@ -1,4 +1,4 @@
-package dev.mqttdq.store;
+package dev.mqttdq.store.engine;
 
 /** How large the disk engine makes a segment file. */
 public final class SegmentSizes {
