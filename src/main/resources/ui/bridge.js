@@ -93,7 +93,7 @@ function Head({bridge, settings, act}) {
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
         ${paused
-          ? html`<p>The bridge will send its backlog, oldest first.</p>`
+          ? html`<p>The bridge will send its backlog.</p>`
           : html`<p>The bridge will stop sending. Messages are queued on disk, up to the queue's limit, until you resume
                    it or the service restarts.</p>`}
       <//>

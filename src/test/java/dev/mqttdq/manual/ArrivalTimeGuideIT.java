@@ -150,6 +150,46 @@ class ArrivalTimeGuideIT {
         }
     }
 
+    @Test
+    @Timeout(900)
+    void withLiveFirstTheChartIsCurrentAtOnceAndWholeAfterwards(@TempDir Path directory) throws Exception {
+        try (NodeRedAndInfluxDb receiver =
+                        new NodeRedAndInfluxDb(Files.createDirectory(directory.resolve("receiver")));
+                Mosquitto local = Mosquitto.started();
+                Mosquitto cloud = Mosquitto.started();
+                TcpProxy link = TcpProxy.to(cloud);
+                Publisher sensors = Publisher.to(local)) {
+            startFlow(receiver, cloud.port());
+            String settings = """
+                    local.server = "%s"
+                    remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
+                    bridges.up { remote = cloud, filter_topic = "sensors/#", live_first = true, max_publish_rate = 100 }
+                    """.formatted(local.address(), link.address());
+            try (ServiceProcess service = ServiceProcess.builder("live-first", directory.resolve("data"))
+                    .packaged()
+                    .config(settings)
+                    .start()
+                    .awaitReady()) {
+                service.status().awaitOk("up");
+                publishStamped(ROUND, sensors, service);
+                await().until(() -> firstTimes(receiver).size() == ROUND);
+                link.refuse();
+                publishStamped(2 * READINGS, sensors, service);
+                link.accept();
+                service.status().await("up", stats -> stats.publish() > 4 * ROUND);
+
+                int newest = published;
+                publishStamped(1, sensors, service);
+
+                await().until(() -> firstTimes(receiver).containsKey(newest));
+                assertThat(firstTimes(receiver)).doesNotContainKey(newest - SENSORS);
+                await().atMost(Duration.ofMinutes(5))
+                        .pollInterval(Duration.ofSeconds(1))
+                        .until(() -> firstTimes(receiver).size() == published);
+            }
+        }
+    }
+
     private static void startFlow(NodeRedAndInfluxDb receiver, int brokerPort) throws Exception {
         receiver.start(PAGE.blocks("json")
                 .get(0)

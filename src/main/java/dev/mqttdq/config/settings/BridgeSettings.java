@@ -74,7 +74,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *     unlimited, and only poison and undeliverable messages are dead-lettered.
  * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it
  *     has no matching subscribers. Requires MQTT 5. {@code auto} waits 120 seconds, and only for a topic that had a
- *     subscriber before. 0 does not wait.
+ *     subscriber before or is expected to have one; it can raise QoS 0 to QoS 1. 0 does not wait.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
  *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
