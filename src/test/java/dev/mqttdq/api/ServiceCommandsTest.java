@@ -154,7 +154,7 @@ class ServiceCommandsTest {
 
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .containsOnlyOnce("data_retention_period has no unit and is read as 7 milliseconds")
-                .contains("topic_filter must not have a level '*'", "ack_timeout has no unit");
+                .contains("topic_filter has a '*'", "ack_timeout has no unit");
     }
 
     @Test

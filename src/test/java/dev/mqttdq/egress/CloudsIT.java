@@ -57,7 +57,7 @@ class CloudsIT {
                         || !packet.topic().startsWith("devices/d0/messages/events/"),
                 "large"),
         HIVEMQ(Profile.HIVEMQ_CLOUD, packet -> false),
-        EMQX(Profile.EMQX_CLOUD, packet -> isLonger(packet, 1024), "large");
+        EMQX_DEDICATED(Profile.EMQX_CLOUD, packet -> isLonger(packet, 10 * 1024));
 
         private final Profile profile;
         private final Predicate<Packet> hangsUp;
