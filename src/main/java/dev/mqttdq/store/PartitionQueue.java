@@ -117,9 +117,9 @@ public interface PartitionQueue extends AutoCloseable {
     void endScan();
 
     /**
-     * Like {@link #poll}, but only for the messages that go ahead of older ones; see {@link #scan}. One of each kind may
-     * be open. Earlier messages of the same topic may already be dispatched through {@link #poll}, so the reader must
-     * send those first to keep the order.
+     * Like {@link #poll}, but only for the messages that go ahead of older ones; see {@link #scan}. One of each kind
+     * may be open. Earlier messages of the same topic may already be dispatched through {@link #poll}, so the reader
+     * must send those first to keep the order.
      */
     void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
 
@@ -184,7 +184,10 @@ public interface PartitionQueue extends AutoCloseable {
      */
     CompletableFuture<Long> countOverflow(long maxTotalBytes);
 
-    /** Withdraws the open {@link #poll} and {@link #pollAhead}. The callback runs after the listener of every poll that was served before. */
+    /**
+     * Withdraws the open {@link #poll} and {@link #pollAhead}. The callback runs after the listener of every poll that
+     * was served before.
+     */
     void withdrawPoll(Runnable withdrawn);
 
     /** Makes all dispatched, unsettled messages due again, in order, before all others. */

@@ -33,10 +33,9 @@ class AfterAnOutageIT {
     private static final IntFunction<String> SENSORS = number -> "plant/" + number % 10;
 
     private final Mosquitto local =
-            Mosquitto.builder().lines("max_queued_messages 100000").build();
+            Mosquitto.builder().build();
     private final Mosquitto remote =
-            Mosquitto.builder().lines("max_queued_messages 100000").build();
-    private final MqttProperties properties = new MqttProperties();
+            Mosquitto.builder().build();
 
     @TempDir
     private Path data;
@@ -46,6 +45,7 @@ class AfterAnOutageIT {
     private ServiceProcess service;
     private Publisher device;
     private int published;
+    private Long expirySeconds;
 
     @AfterEach
     void close() throws Exception {
@@ -78,7 +78,7 @@ class AfterAnOutageIT {
         start("");
         try (Subscriber subscriber = Subscriber.to(remote, "#")) {
             link.refuse();
-            properties.setMessageExpiryInterval(60L);
+            expirySeconds = 60L;
             publish(10_000, 1, SENSORS);
             await().atMost(Duration.ofMinutes(1)).until(() -> oldestAgeMillis() > 45_000);
 
@@ -175,6 +175,8 @@ class AfterAnOutageIT {
     private void publish(int count, int qos, IntFunction<String> topics) {
         for (int i = 0; i < count; i++) {
             byte[] payload = Integer.toString(published).getBytes(StandardCharsets.UTF_8);
+            MqttProperties properties = new MqttProperties();
+            properties.setMessageExpiryInterval(expirySeconds);
             device.publish(topics.apply(published++), payload, qos, false, properties);
         }
         service.status().await("up", stats -> stats.enqueue() >= published);

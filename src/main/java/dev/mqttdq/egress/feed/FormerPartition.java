@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A partition from before a rename or a change of {@code buffer_pool_size}. Later partitions must not overtake it on
  * any topic. They wait for it entirely while it drains. Once it is stuck, it lists the topics that it still has, and
- * only those wait. If the order spans all topics, it is stuck only once all its messages are parked. It receives no new messages, so an outdated list is too long, but never too short.
+ * only those wait. If the order spans all topics, it is stuck only once all its messages are parked. It receives no new
+ * messages, so an outdated list is too long, but never too short.
  *
  * <p>Belongs to one loop of its bridge. Any thread may call {@link #isListed}, {@link #holds} and {@link #hasEnded}.
  */

@@ -36,7 +36,8 @@ import org.springframework.util.Assert;
 /**
  * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
  * except those of {@link ArrivalIntervals} and {@link ParkedTopics}, and those that the store sends
- * {@linkplain PartitionQueue#pollAhead ahead}. The disk is the source of truth: {@link #rewind} discards everything held here.
+ * {@linkplain PartitionQueue#pollAhead ahead}. The disk is the source of truth: {@link #rewind} discards everything
+ * held here.
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.

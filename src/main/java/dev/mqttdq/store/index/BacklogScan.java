@@ -36,7 +36,9 @@ public final class BacklogScan {
     private ExpiryForecast expiry = new ExpiryForecast();
     private RareTopics rareTopics;
 
-    /** The messages of rare topics, and the new ones that have been dispatched. They go ahead until they are settled. */
+    /**
+     * The messages of rare topics, and the new ones that have been dispatched. They go ahead until they are settled.
+     */
     private final OffsetBitmap chosen = new OffsetBitmap();
 
     /** The new messages that have not been dispatched. */
