@@ -46,10 +46,10 @@ final class TopicMoves {
         selections = new StoredSelections(context.engine().catalog());
     }
 
-    /** Call it once for each start of a bridge, or of the drain of a removed one. */
+    /** Call it once for each start of a bridge, or of the drain of a removed or disabled one. */
     TopicMove begin(LocalSubscription subscription) {
         String name = subscription.bridge();
-        BridgeSettings settings = configuration.get().bridges().get(name);
+        BridgeSettings settings = enabledSettings(name, configuration.get());
         latest.keySet().retainAll(configuration.get().bridges().keySet());
         SelectionHistory history = load(subscription, settings);
         Start previous = latest.get(name);
@@ -59,7 +59,12 @@ final class TopicMoves {
         return move;
     }
 
-    /** @param settings null for a removed bridge, which gives up all its topics */
+    private static @Nullable BridgeSettings enabledSettings(String bridge, Configuration configuration) {
+        BridgeSettings settings = configuration.bridges().get(bridge);
+        return settings != null && settings.enable() ? settings : null;
+    }
+
+    /** @param settings null for a removed or disabled bridge, which gives up all its topics */
     private SelectionHistory load(LocalSubscription subscription, @Nullable BridgeSettings settings) {
         try {
             SelectionHistory stored = selections.history(subscription.bridge(), subscription.wanted());
@@ -147,7 +152,9 @@ final class TopicMoves {
 
         /** Whether this bridge is about to restart with other topics, perhaps with the moved ones again. */
         private boolean isOutdatedBy(Configuration now) {
-            return !Topics.of(TopicEdit.selection(subscription.bridge(), now)).equals(Topics.of(history.current()));
+            BridgeSettings settings = enabledSettings(subscription.bridge(), now);
+            Selection wanted = settings == null ? TopicEdit.NOTHING : Selection.of(settings);
+            return !Topics.of(wanted).equals(Topics.of(history.current()));
         }
 
         private TopicEdit edit(Configuration now) {

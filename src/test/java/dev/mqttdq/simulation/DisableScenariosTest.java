@@ -122,6 +122,20 @@ class DisableScenariosTest {
     }
 
     @Test
+    void theSessionEndsAlsoIfTheFilterIsEditedToo() {
+        site.start(UP + "bridges.up.filter_topic = earlier");
+        site.reload(UP);
+        site.run();
+        site.stop();
+        publishTwo();
+
+        site.start(UP + DISABLED + "bridges.up.filter_topic = later");
+
+        assertThat(site.local.clientIds()).doesNotContain("mqtt-dq-up");
+        assertThat(site.bridge("up").counts().setAside()).isEqualTo(2);
+    }
+
+    @Test
     void anIdleBridgeLeavesNoOrphan() throws IOException {
         site.start(UP);
 
