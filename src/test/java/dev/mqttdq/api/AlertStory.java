@@ -104,12 +104,15 @@ final class AlertStory {
                 .forEach(tile -> checks.add(CHECK.formatted(minutes - 1, query(tile), "")));
     }
 
+    /** Without those of the fleet, which no story has. */
     private static Stream<JsonNode> tiles() throws IOException {
         return JsonMapper.shared()
                 .readTree(Files.readString(RULES.resolveSibling("dashboard.json")))
                 .path("panels")
-                .valueStream()
-                .filter(panel -> panel.path("type").asString().equals("stat"));
+                .findParents("targets")
+                .stream()
+                .filter(panel -> panel.path("type").asString().equals("stat"))
+                .filter(tile -> !query(tile).contains("mqtt_dq_site_"));
     }
 
     private static String query(JsonNode tile) {

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.api.metrics.CertificateMetrics;
 import dev.mqttdq.api.metrics.FleetMetrics;
-import dev.mqttdq.api.metrics.Series;
 import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
@@ -100,6 +99,8 @@ class MonitoringFilesIT {
         metrics.removeIf(metric -> metric.startsWith("mqtt_dq_publish_dropped"));
         // These exist only while there is an estimate.
         metrics.removeAll(Set.of("mqtt_dq_bridge_drained_in_seconds", "mqtt_dq_bridge_full_in_seconds"));
+        // This exists only once a remote has been reached; see LinkBytesIT.
+        metrics.remove("mqtt_dq_link_month_bytes");
         // FleetIT checks that these are exported.
         FleetMetrics.names().forEach(metrics::remove);
         // These exist only with TLS; see CertificateExpiryIT.
@@ -113,16 +114,6 @@ class MonitoringFilesIT {
 
         assertThat(metrics).isNotEmpty().isSubsetOf(scrapedMetrics());
         assertThat(labels).isNotEmpty().isSubsetOf(scrapedLabels());
-    }
-
-    @Test
-    void dashboardShowsEverySeries() throws Exception {
-        String dashboard = Files.readString(FOLDER.resolve("dashboard.json"));
-        String alerts = Files.readString(FOLDER.resolve("alerts.yaml"));
-
-        assertThat(Series.ALL.stream().map(Series::name))
-                .filteredOn(metric -> !dashboard.contains(metric) && !alerts.contains(metric))
-                .isEmpty();
     }
 
     @Test

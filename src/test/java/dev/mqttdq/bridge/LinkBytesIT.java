@@ -52,6 +52,9 @@ class LinkBytesIT {
                                         .at("/link_bytes/cloud")
                                         .asLong())
                                 .isCloseTo(link.carried(), withinPercentage(2)));
+                        await().until(() -> service.management("/actuator/prometheus")
+                                .body()
+                                .contains("mqtt_dq_link_month_bytes{remote=\"cloud\"}"));
                         service.terminate();
                     }
                 }
