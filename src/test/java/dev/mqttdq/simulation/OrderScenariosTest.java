@@ -127,11 +127,11 @@ class OrderScenariosTest {
     @Test
     void aNewSinglePartitionOvertakesItsFormerPartitionsOnNoTopic() {
         String single = PLAIN + "bridges.up { buffer_pool_size = 1, max_publish_rate = 50 }\n";
-        site.start(single.replace("bridges.up", "bridges.old"));
+        site.start(single + "bridges.up.buffer_pool_size = 2");
         site.uplink.setState(Link.State.REFUSING);
         IntStream.range(0, 500).forEach(index -> publish("a/old", 1));
         site.run(ofSeconds(5));
-        site.reload(single + "bridges.up.renamed_from = old");
+        site.reload(single);
         site.run();
 
         publish("a/new", 1);

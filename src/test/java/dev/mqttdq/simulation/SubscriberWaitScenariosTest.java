@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.status.BridgeFinding;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import io.netty.handler.codec.mqtt.MqttProperties;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -249,10 +251,12 @@ class SubscriberWaitScenariosTest {
         assertThat(unheardPackets).isOne();
     }
 
-    @Test
-    void allTopicsResumeWithinOneProbeOfTheirSubscriber() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void allTopicsResumeWithinOneProbeOfTheirSubscriber(boolean oneTopicHasAnother) {
         String[] topics = IntStream.range(0, 40).mapToObj(index -> "a/" + index).toArray(String[]::new);
-        deliverAndLoseTheRemote(PLAIN, topics);
+        deliverAndLoseTheRemote(PLAIN + "bridges.up.pool_size = 1", topics);
+        subscribed = topic -> oneTopicHasAnother && topic.equals("a/0");
         List.of(topics).forEach(topic -> publish(topic, 2));
         returnFor(70);
 
@@ -291,14 +295,15 @@ class SubscriberWaitScenariosTest {
 
     @Test
     void aPartitionThatWaitsAsAWholeLetsNoOtherTopicExpire() {
-        deliverAndLoseTheRemote(
-                PLAIN + "bridges.up { buffer_pool_size = 1, queue.max_age = 30s }", "a/offline", "a/online");
+        deliverAndLoseTheRemote(PLAIN + "bridges.up { buffer_pool_size = 1 }", "a/offline", "a/online");
         subscribed = "a/online"::equals;
         returnFor(10);
         publish("a/offline", 1);
         site.run(ofSeconds(1));
 
-        publish("a/online", 1);
+        MqttProperties expiry = new MqttProperties();
+        expiry.add(new MqttProperties.IntegerProperty(MqttProperties.PUBLICATION_EXPIRY_INTERVAL, 30));
+        site.local.model.route(new Publication("a/online", new byte[1], 1, false, expiry, null), null);
         site.run();
 
         assertThat(site.cloud.values("a/online")).hasSize(2);
@@ -322,6 +327,8 @@ class SubscriberWaitScenariosTest {
     @Test
     void aSparkplugDeathNeverFollowsTheNextBirth() {
         String death = "spBv1.0/plant/NDEATH/edge";
+        // The first probe is due before a ping has confirmed the birth.
+        site.uplink = new Link(site.scheduler, site.cloud, Duration.ofMillis(1_500));
         deliverAndLoseTheRemote(PLAIN + "bridges.up.filter_topic = \"#\"", death);
         // The host returns just after the death, which only QoS 1 can report.
         subscribed = topic -> unheardPackets > 0;
@@ -366,7 +373,7 @@ class SubscriberWaitScenariosTest {
         site.start(settings);
         site.run(ofMinutes(5));
         List.of(topics).forEach(topic -> site.local.publish(topic, "heard"));
-        site.run(ofSeconds(1));
+        site.run(ofSeconds(5));
         loseTheRemote();
     }
 
