@@ -25,7 +25,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  *     {@code auto} follows the free space, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param keep {@code latest} keeps only the newest queued message per topic, and counts the others as {@code replaced}.
- * @param maxAge Messages older than this are dropped ({@code too_old}). 0 means no limit.
+ * @param maxAge Messages are dropped ({@code too_old}) this long after the bridge has received them; time at the source
+ *     broker does not count. 0 means no limit.
  * @param storeQos0 If {@code false}, QoS 0 messages that arrive while the remote is disconnected are dropped
  *     ({@code offline}).
  * @param sync {@code always} fsyncs each batch before acknowledging it. {@code os} leaves flushing to the operating
