@@ -197,7 +197,6 @@
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
     </dependency>
-    <!-- What it excludes is gone for the discovery below too, which shares all of it. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-kubernetes-fabric8-config</artifactId>
@@ -263,10 +262,6 @@
           <artifactId>kubernetes-model-storageclass</artifactId>
         </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.cloud</groupId>
-      <artifactId>spring-cloud-kubernetes-fabric8-discovery</artifactId>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>

@@ -75,9 +75,6 @@ spec:
               value: "true"
             - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
               value: 60s
-            # The ConfigMap lists the peers, so discovery and its permissions are not needed.
-            - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
-              value: "false"
             # Always set: by default the port opens as soon as a queue exists.
             - name: MQTT_DQ_QUEUES_LISTENER_ENABLED
               value: "false"

@@ -69,9 +69,6 @@ env:
   - name: MQTT_DQ_KUBERNETES_DRAIN_TIMEOUT
     value: {{ ternary (int .Values.drain.deadlineSeconds) 0 .Values.drain.enabled }}s
   {{- end }}
-  # The ConfigMap or Kafka lists the peers, so discovery and its permissions are not needed.
-  - name: SPRING_CLOUD_KUBERNETES_DISCOVERY_ENABLED
-    value: "false"
   # Always set: by default the port opens as soon as a queue exists.
   - name: MQTT_DQ_QUEUES_LISTENER_ENABLED
     value: {{ .Values.queues.listener.enabled | quote }}

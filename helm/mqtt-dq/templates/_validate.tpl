@@ -28,6 +28,11 @@
 {{- if and (not $kafka) (gt (int .Values.replicaCount) 1) (not .Values.cluster.order) }}
 {{- fail "With several replicas on the disk engine, the messages of a topic can arrive out of order, and an older retained value can stay at the remote. Set engine.type to kafka to keep the order. Otherwise set cluster.order to unordered to accept that, or to byBroker if the local broker assigns each topic to one subscriber of a group." }}
 {{- end }}
+{{- $settings := regexReplaceAll `"[^"\n]*"|(#|//).*` (.Values.config | default "") "" }}
+{{- $declared := or (regexMatch `\bqueues\b[\s\S]*\bdeclare\s*[.{=:]` $settings) (regexMatch `(?i)queues\b.*\bdeclare\b` (toJson .Values.application)) }}
+{{- if and (include "mqtt-dq.clustered" .) $declared }}
+{{- fail "A disk cluster does not support message queues. Declare them in a separate release with one replica, or set engine.type to kafka. Move stored messages with 'messages export --remove' and 'messages import': see docs/operations/clustering.md#message-queues" }}
+{{- end }}
 {{- if and .Values.persistence.existingClaim (not $kafka) (gt (int .Values.replicaCount) 1) }}
 {{- fail "persistence.existingClaim requires replicaCount 1, because replicas cannot share a volume." }}
 {{- end }}

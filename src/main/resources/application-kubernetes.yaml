@@ -1,17 +1,4 @@
 # This profile is active in a pod by itself.
-spring:
-  cloud:
-    kubernetes:
-      # Only several instances look for each other; their Service is named like the application.
-      discovery:
-        enabled: ${mqtt-dq.cluster.enabled:false}
-        # An instance that is not ready still holds messages.
-        include-not-ready-addresses: true
-        primary-port-name: http
-        cache-loading-timeout-seconds: 5
-        catalog-services-watch:
-          enabled: false
-
 # Both would read this Pod at each request, which the chart's Role forbids, and log the refusal.
 management:
   health:

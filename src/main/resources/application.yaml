@@ -15,7 +15,10 @@ spring:
       - org.springframework.boot.persistence.autoconfigure.PersistenceExceptionTranslationAutoConfiguration
       - org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration
       - org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration
+      - org.springframework.cloud.client.CommonsClientAutoConfiguration
       - org.springframework.cloud.client.ReactiveCommonsClientAutoConfiguration
+      - org.springframework.cloud.client.discovery.composite.CompositeDiscoveryClientAutoConfiguration
+      - org.springframework.cloud.client.discovery.simple.SimpleDiscoveryClientAutoConfiguration
       - org.springframework.cloud.client.discovery.composite.reactive.ReactiveCompositeDiscoveryClientAutoConfiguration
       - org.springframework.cloud.client.discovery.simple.reactive.SimpleReactiveDiscoveryClientAutoConfiguration
       - org.springframework.cloud.client.hypermedia.CloudHypermediaAutoConfiguration
@@ -28,7 +31,6 @@ spring:
       - org.springframework.cloud.commons.security.ResourceServerTokenRelayAutoConfiguration
       - org.springframework.cloud.configuration.CompatibilityVerifierAutoConfiguration
   application:
-    # Also the name of the Service through which peers discover each other.
     name: mqtt-dq
   config:
     # In a cluster, the ConfigMap named like the application is read as well.
@@ -47,15 +49,6 @@ spring:
       # ConfigMapWatch is the only watcher.
       reload:
         enabled: false
-      discovery:
-        enabled: false
-    # Missing peers are no reason to restart this instance; the status API reports them.
-    discovery:
-      client:
-        health-indicator:
-          enabled: false
-        composite-indicator:
-          enabled: false
   # Both would read a body before authentication.
   mvc:
     formcontent:

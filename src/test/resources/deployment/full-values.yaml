@@ -11,9 +11,6 @@ config: |
   bridges {}
   remotes {}
   queues {
-    declare {
-      orders { topic_filter = "orders/#", is_lastvalue = false, limits { max_message_count = 100000 } }
-    }
     listener {
       users { worker = "${EMQXDQ_WORKER_HASH}" }
       rules = [{ allow = true, username = worker, topics = ["$queue/orders"] }]

@@ -3,7 +3,6 @@ package dev.mqttdq.queues;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.TransferCursor;
 import dev.mqttdq.store.StorageException;
@@ -33,10 +32,8 @@ final class DeadLetterTransfer {
     private final Set<ManagedQueue> inFlight = new HashSet<>();
     private final Map<DeadLetters, Progress> progress = new WeakHashMap<>();
 
-    private record Target(String queue, Destination destination) {}
-
     /** A new target is offered all letters again. */
-    private record Progress(Target target, TransferCursor cursor) {}
+    private record Progress(String target, TransferCursor cursor) {}
 
     DeadLetterTransfer(Instances instances, Executor managerThread, LongSupplier nanoTime) {
         this.instances = instances;
@@ -53,20 +50,16 @@ final class DeadLetterTransfer {
     void forward(ManagedQueue queue) {
         String name = queue.definition().settings().deadLetterQueue();
         if (name != null && !name.equals(queue.name())) {
-            send(queue, new Target(name, Destination.BACKLOG));
+            send(queue, name);
         }
     }
 
-    void moveToOwner(ManagedQueue queue) {
-        send(queue, new Target(queue.name(), Destination.DEAD_LETTERS));
-    }
-
-    private void send(ManagedQueue queue, Target target) {
+    private void send(ManagedQueue queue, String target) {
         DeadLetters letters = queue.deadLetters();
         if (letters == null
                 || letters.count() == 0
                 || inFlight.contains(queue)
-                || !instances.acceptsTransfers(target.queue())) {
+                || !instances.acceptsTransfers(target)) {
             return;
         }
         TransferCursor cursor = cursor(letters, target);
@@ -83,8 +76,7 @@ final class DeadLetterTransfer {
         inFlight.add(queue);
         var unused = instances
                 .putDeadLetters(
-                        target.queue(),
-                        target.destination(),
+                        target,
                         batch.stream()
                                 .map(found -> DeadLetters.letter(found.stored()))
                                 .toList())
@@ -101,20 +93,20 @@ final class DeadLetterTransfer {
                         managerThread);
     }
 
-    private TransferCursor cursor(DeadLetters letters, Target target) {
+    private TransferCursor cursor(DeadLetters letters, String target) {
         Progress current = progress.get(letters);
         if (current == null || !current.target().equals(target)) {
-            current = new Progress(target, new TransferCursor(Long.MAX_VALUE));
+            current = new Progress(target, new TransferCursor());
             progress.put(letters, current);
         }
         return current.cursor();
     }
 
-    private void warn(ManagedQueue queue, Target target, Throwable failure) {
+    private void warn(ManagedQueue queue, String target, Throwable failure) {
         failures.warn(suppressed -> log.warn(
                 "Queue {}: cannot transfer dead letters to the owner of queue {} ({}); retrying",
                 queue.name(),
-                target.queue(),
+                target,
                 NestedExceptionUtils.getMostSpecificCause(failure).getMessage()));
     }
 }

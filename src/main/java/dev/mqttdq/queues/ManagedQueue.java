@@ -139,17 +139,9 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         return running == null ? null : running.deadLetters();
     }
 
-    /** Whether this instance owns it, or still holds some of its data. */
+    /** Whether this instance reports it. Every instance reports a queue that has no owner. */
     boolean isHere() {
-        if (ownership().isShared()) {
-            // Every instance reports a queue that has no owner.
-            return context.instances().ownerOf(name()) != Instances.Owner.ANOTHER;
-        }
-        return isStarted()
-                || switch (context.instances().ownerOf(name())) {
-                    case THIS -> true;
-                    case ANOTHER, UNKNOWN -> context.stores().exists(definition.id());
-                };
+        return context.instances().ownerOf(name()) != Instances.Owner.ANOTHER;
     }
 
     @Override
@@ -157,16 +149,10 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         ifRunning(MessageQueue::quiesce);
     }
 
-    /** False only if the dead letters are readable and empty. Blocks for one read. */
-    boolean mayHaveDeadLetters() {
-        MessageQueue running = running();
-        return running == null || running.mayHaveDeadLetters();
-    }
-
     /** Yields true when the queue has subscribed, and another value if it does not run or the timeout passes. */
     CompletableFuture<?> subscribed() {
         if (ownership().isShared()) {
-            return context.instances().createIfMissing(definition.settings());
+            return context.instances().awaitSubscribed(name());
         }
         MessageQueue running = running();
         return running == null
@@ -195,13 +181,13 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
     @Override
     protected boolean isWanted() {
-        return (ownership().isShared() || (!awaitsOwners() && isHere()))
-                && context.registry().options().enable() != Switch.OFF;
+        return !isHeldElsewhere() && context.registry().options().enable() != Switch.OFF;
     }
 
-    /** A queue does not start before the owners are known, because they decide where its outcomes go. */
-    private boolean awaitsOwners() {
-        return !isStarted() && context.instances().ownerOf(name()) == Instances.Owner.UNKNOWN;
+    /** In a disk cluster, an instance runs only the queues whose data it holds; see {@link DiskClusterQueues}. */
+    private boolean isHeldElsewhere() {
+        boolean inCluster = commonSettings.instance().shareGroup() != null;
+        return inCluster && !isStarted() && !context.stores().exists(definition.id());
     }
 
     @Override
@@ -353,8 +339,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         if (!isOwned()) {
             return "no instance runs this queue: " + ownership().whyUnowned(directory());
         }
-        if (!ownership().isShared() && awaitsOwners()) {
-            return "its owner is not known yet; check mqtt-dq.cluster.peers if this lasts";
+        if (isHeldElsewhere()) {
+            return "this instance does not hold the queue, and " + DiskClusterQueues.REFUSAL;
         }
         return isOpening() ? "loading stored messages" : problem();
     }

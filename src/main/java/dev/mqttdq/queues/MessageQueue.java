@@ -31,7 +31,6 @@ import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
-import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
@@ -68,7 +67,6 @@ final class MessageQueue implements RunningUnit, QueueOperations {
 
     private static final Logger log = LoggerFactory.getLogger(MessageQueue.class);
     static final Duration ACK_GRACE = Duration.ofSeconds(3);
-    private static final Duration BROWSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final ManagedQueue managed;
     private final PartitionQueue store;
@@ -170,28 +168,8 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     private long deadLetterBytes() {
         MessageQueueSettings settings = managed.definition().settings();
         boolean forwarded =
-                settings.deadLetterQueue() != null && context.instances().haveOwners();
+                settings.deadLetterQueue() != null && context.instances().shareStorage();
         return Math.max(settings.deadLetterBytes(), forwarded ? FORWARDING_BYTES : 0);
-    }
-
-    /** A store that is still opening or broken looks empty, so the count alone must not justify deleting it. */
-    boolean mayHaveDeadLetters() {
-        CompletableFuture<PartitionQueue> opening = deadLetterStore;
-        if (opening == null) {
-            return false;
-        }
-        PartitionQueue letters = opening.isCompletedExceptionally() ? null : opening.getNow(null);
-        if (letters == null || letters.snapshot().broken()) {
-            return true;
-        }
-        CompletableFuture<List<StoredMessage>> first = letters.browse(0, 1, 1);
-        try {
-            return !loop.await(first, BROWSE_TIMEOUT)
-                    || !StoreFutures.await(first).isEmpty();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return true;
-        }
     }
 
     @Override
@@ -403,13 +381,6 @@ final class MessageQueue implements RunningUnit, QueueOperations {
                 deadLetters.keep(letter, whenStored);
             }
         });
-    }
-
-    /** Stores a dead letter from this queue's former owner. */
-    CompletableFuture<Boolean> adopt(DeadLetter letter) {
-        CompletableFuture<Boolean> stored = new CompletableFuture<>();
-        storeDeadLetter(letter, () -> stored.complete(true));
-        return stored;
     }
 
     /**

@@ -5,7 +5,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,8 +47,8 @@ public interface MessageQueues {
     /** Appends messages in order with their arrival times, and returns when they are durable. */
     void putAll(String name, List<ApplicationMessage> messages);
 
-    /** Stores dead letters from another instance durably. Returns for each whether it was accepted. */
-    List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters);
+    /** Stores dead letters from another instance durably, as new messages. Returns for each whether it was accepted. */
+    List<Boolean> putDeadLetters(String name, List<DeadLetter> letters);
 
     /** The stored messages of a queue; fails if it is not running. */
     QueueOperations contents(String name);

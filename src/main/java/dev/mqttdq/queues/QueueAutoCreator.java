@@ -3,7 +3,6 @@ package dev.mqttdq.queues;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.dispatch.QueueTopic;
-import dev.mqttdq.queues.placement.Instances.Existence;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import java.time.Duration;
@@ -17,7 +16,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates queues for subscriptions, at their owners. Concurrent subscriptions share one creation. Thread-safe. */
+/** Creates queues for subscriptions. Concurrent subscriptions share one creation. Thread-safe. */
 final class QueueAutoCreator {
 
     private static final Logger log = LoggerFactory.getLogger(QueueAutoCreator.class);
@@ -110,7 +109,7 @@ final class QueueAutoCreator {
     private CompletableFuture<Boolean> create(MessageQueueSettings settings) {
         return switch (context.instances().ownerOf(settings.name())) {
             case THIS -> createHere(settings);
-            case ANOTHER -> context.instances().shareStorage() ? subscribed(settings.name()) : createAtOwner(settings);
+            case ANOTHER -> subscribed(settings.name());
             case UNKNOWN -> CompletableFuture.completedFuture(false);
         };
     }
@@ -139,36 +138,6 @@ final class QueueAutoCreator {
                 .map(definition -> queues.all().get(definition.name()))
                 .map(queue -> queue.subscribed().thenApply(Boolean.TRUE::equals))
                 .orElseGet(() -> CompletableFuture.completedFuture(false));
-    }
-
-    /** An established queue is granted even while its source or its owner is unreachable. */
-    private CompletableFuture<Boolean> createAtOwner(MessageQueueSettings settings) {
-        String name = settings.name();
-        return context.instances().existence(name).thenCompose(before -> {
-            if (before == Existence.UNKNOWN) {
-                boolean wasPresent = context.instances().queuesOfPeers().containsKey(name);
-                return CompletableFuture.completedFuture(wasPresent && !unconfirmed.contains(name));
-            }
-            if (before == Existence.PRESENT && !unconfirmed.contains(name)) {
-                return CompletableFuture.completedFuture(true);
-            }
-            unconfirmed.add(name);
-            return context.instances()
-                    .createIfMissing(settings)
-                    .thenCompose(
-                            subscribed -> subscribed ? CompletableFuture.completedFuture(true) : failIfMissing(name));
-        });
-    }
-
-    private CompletableFuture<Boolean> failIfMissing(String name) {
-        return context.instances().existence(name).thenApply(existence -> {
-            if (existence == Existence.MISSING) {
-                unconfirmed.remove(name);
-                throw new QueueRefusedException(
-                        Kind.BAD_REQUEST, "its owner refused it; the service's log has the cause");
-            }
-            return false;
-        });
     }
 
     /** The text of any other failure may contain paths and addresses, so only the log gets it. */

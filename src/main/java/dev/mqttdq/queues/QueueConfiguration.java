@@ -69,6 +69,11 @@ class QueueConfiguration {
     }
 
     @Bean
+    DiskClusterQueues diskClusterQueues(MqttDqProperties properties, QueueRegistry registry) {
+        return new DiskClusterQueues(properties::current, registry);
+    }
+
+    @Bean
     Relays relays(QueueManager queues) {
         return queues.relays();
     }

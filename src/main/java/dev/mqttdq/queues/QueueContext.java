@@ -23,10 +23,8 @@ record QueueContext(
         InstantSource clock,
         Network network) {
 
-    /** The settings of the queue that serves a name, here or at a peer. */
+    /** The settings of the queue that serves a name. */
     Optional<MessageQueueSettings> settingsOf(String name) {
-        return registry.serving(name)
-                .map(QueueDefinition::settings)
-                .or(() -> Optional.ofNullable(instances.queuesOfPeers().get(name)));
+        return registry.serving(name).map(QueueDefinition::settings);
     }
 }

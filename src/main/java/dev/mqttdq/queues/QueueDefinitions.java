@@ -121,6 +121,9 @@ final class QueueDefinitions {
             return;
         }
         try {
+            if (DiskClusterQueues.isDiskCluster(configurations.get())) {
+                throw new QueueRefusedException(QueueRefusedException.Kind.BAD_REQUEST, DiskClusterQueues.REFUSAL);
+            }
             MessageQueueSettings settings = withDefaultSource(creation.settings());
             requireValid(settings);
             additions.add(settings, count -> CapacityRules.queueProblem(configurations.get(), count));

@@ -23,7 +23,4 @@ interface QueueLifecycle {
     void stop(ManagedQueue queue);
 
     boolean isStopping(String id);
-
-    /** Unsubscribes a queue. Returns true once its broker session and backlog are empty. */
-    boolean drainQueue(ManagedQueue queue);
 }

@@ -1,6 +1,7 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
@@ -10,7 +11,6 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.deadletter.DeadLetter;
-import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.loop.BackOff;
@@ -21,7 +21,6 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Attachment;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.queues.registry.CommonQueueSettings;
@@ -51,8 +50,7 @@ import org.springframework.core.annotation.Order;
 
 /**
  * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions}
- * decides which queues exist, {@link QueuePlacement} where they run, and {@link QueueDrain} when the instance can
- * leave.
+ * decides which queues exist.
  */
 final class QueueManager extends LifecycleManager<ManagedQueue>
         implements MessageQueues, QueueSubscriptions, QueueLifecycle {
@@ -66,8 +64,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     private final QueueDefinitions definitions;
     private final QueueAutoCreator autoCreator;
     private final DeadLetterTransfer deadLetters;
-    private final QueuePlacement placement;
-    private final QueueDrain drain;
 
     QueueManager(ActiveConfiguration configurations, QueueContext context) {
         super(
@@ -85,8 +81,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         definitions = new QueueDefinitions(context, this, configurations::current);
         autoCreator = new QueueAutoCreator(context, this, definitions, this::execute);
         deadLetters = new DeadLetterTransfer(instances, this::execute, context.nanoTime());
-        placement = new QueuePlacement(context, this, deadLetters);
-        drain = new QueueDrain(instances);
+
         context.sessions().deferWritesWith(this::defer);
         // Registered before startup, so that the API never shows an incomplete list.
         registry.all().forEach(this::register);
@@ -142,13 +137,13 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public boolean drainQueue(ManagedQueue queue) {
-        return drain(queue);
+    protected boolean hasWork() {
+        return super.hasWork() || !context.stores().tombstones().isEmpty();
     }
 
     @Override
-    protected boolean hasWork() {
-        return super.hasWork() || !context.stores().tombstones().isEmpty();
+    public List<Problem> reserve(Configuration active, Configuration candidate) {
+        return DiskClusterQueues.refusals(candidate, registry);
     }
 
     @Override
@@ -207,15 +202,16 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
                 .flatMap(queue -> Stream.ofNullable(context.subscriptions().running(queue.name())))
                 .forEach(MessageQueue::serveNames);
         boolean stored = registry.store();
-        boolean placed = false;
+        boolean cleaned = false;
         try {
             definitions.completeDeletions();
-            placed = placement.advance();
+            cleaned = true;
         } catch (StorageException e) {
-            log.error("Cannot remove the data of a deleted or moved queue ({}); retrying", e.getMessage());
+            log.error("Cannot remove the data of a deleted queue ({}); retrying", e.getMessage());
         }
+        all().values().forEach(deadLetters::forward);
         whenChanged.forEach(Runnable::run);
-        return stored && placed;
+        return stored && cleaned;
     }
 
     @Override
@@ -305,15 +301,13 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
+    public List<Boolean> putDeadLetters(String name, List<DeadLetter> letters) {
         MessageQueue queue = owned(name);
-        List<CompletableFuture<Boolean>> writes = letters.stream()
-                .map(destination == Destination.BACKLOG ? queue::enqueue : queue::adopt)
-                .toList();
+        List<CompletableFuture<Boolean>> writes =
+                letters.stream().map(queue::enqueue).toList();
         return writes.stream().map(StoredMessages::answer).toList();
     }
 
-    /** A leaving queue accepts nothing from peers, because its data is about to be deleted. */
     private MessageQueue owned(String name) {
         if (instances.ownerOf(name) != Owner.THIS) {
             throw notReady("This instance does not own the queue");
@@ -375,7 +369,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     public boolean isEnabled() {
         Switch enable = options().enable();
-        return enable == Switch.ON || enable == Switch.AUTO && (!all().isEmpty() || instances.haveQueues());
+        return enable == Switch.ON || enable == Switch.AUTO && !all().isEmpty();
     }
 
     @Override
@@ -421,7 +415,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         Map<String, MessageQueueSettings> byName = new TreeMap<>();
         Stream.of(
                         registry.byName().values().stream().map(QueueDefinition::settings),
-                        instances.queuesOfPeers().values().stream(),
                         followed().queues().declared().values().stream().filter(queue -> !registry.isLoaded()))
                 .flatMap(Function.identity())
                 .filter(wanted)
@@ -451,18 +444,6 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     public CompletableFuture<?> createIfMissing(QueueTopic topic) {
         return isEnabled() ? autoCreator.createIfMissing(topic) : CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public void drain() {
-        if (!instances.shareStorage() && drain.request()) {
-            super.drain();
-        }
-    }
-
-    @Override
-    public List<Progress> remains() {
-        return drain.progress(super.remains(), here());
     }
 
     /**

@@ -74,7 +74,6 @@ class ApiDocumentsTest {
     private static final Path DESCRIPTION = Path.of("src/main/resources/api/openapi.json");
     private static final Path PAGE = Path.of("docs/reference/metrics.md");
     private static final Path DASHBOARD = Path.of("grafana/dashboard.json");
-    private static final Path ALERTS = Path.of("grafana/alerts.yaml");
 
     private static final Pattern TABLE = Pattern.compile("(?s)(<!-- series -->\n).*?(<!-- /series -->)");
 

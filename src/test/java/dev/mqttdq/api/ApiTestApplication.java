@@ -16,13 +16,13 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances;
+import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.store.engine.Ownership;
-import dev.mqttdq.testkit.OneInstance;
 import dev.mqttdq.traffic.TrafficMonitor;
 import dev.mqttdq.verify.Verifier;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -161,10 +161,7 @@ class ApiTestApplication {
 
     @Bean
     PeerRequests peerRequests(FakeConfiguration configuration, PeerClient client) {
-        return new PeerRequests(
-                () -> configuration.current().configuration().cluster(),
-                () -> CompletableFuture.completedFuture(List.of()),
-                client);
+        return new PeerRequests(() -> configuration.current().configuration().cluster(), client);
     }
 
     @Bean

@@ -11,7 +11,6 @@ import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.queues.dispatch.ConsumerView;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
@@ -98,7 +97,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public List<Boolean> putDeadLetters(String name, Destination destination, List<DeadLetter> letters) {
+    public List<Boolean> putDeadLetters(String name, List<DeadLetter> letters) {
         throw new UnsupportedOperationException("no other instance has dead letters");
     }
 

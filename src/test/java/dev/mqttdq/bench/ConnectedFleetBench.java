@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.testkit.BrokerProcess;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
@@ -37,7 +35,6 @@ final class ConnectedFleetBench {
     private static final int ROUNDS = Scale.of(5, 1);
     private static final int IDLE_SECONDS = Scale.of(60, 1);
     private static final int SETTLING_SECONDS = Scale.of(15, 0);
-    private static final int INSTANCES = 3;
 
     private final Path directory;
     private final Path passwords;
@@ -106,59 +103,6 @@ final class ConnectedFleetBench {
         } finally {
             closeClients();
         }
-    }
-
-    /** The first two instances own one queue each, and every device subscribes to both. */
-    void cluster() throws Exception {
-        writeUsers(devices);
-        List<Integer> ports = Ports.free(INSTANCES);
-        List<ServiceProcess.Builder> builders = IntStream.range(0, INSTANCES)
-                .mapToObj(index -> builder("node" + index, 1_024))
-                .toList();
-        List<ServerAddress> peers = builders.stream()
-                .map(builder -> new ServerAddress("127.0.0.1", builder.port()))
-                .toList();
-        List<String> queues = List.of(queueOf(peers.get(0), peers), queueOf(peers.get(1), peers));
-        List<ServiceProcess> services = new ArrayList<>();
-        try {
-            for (int index = 0; index < INSTANCES; index++) {
-                services.add(configure(builders.get(index), ports.get(index), queues)
-                        .property("mqtt-dq.cluster.enabled", "true")
-                        .property(
-                                "mqtt-dq.cluster.peers",
-                                peers.stream().map(ServerAddress::toString).collect(Collectors.joining(",")))
-                        .start());
-            }
-            services.forEach(ServiceProcess::awaitReady);
-            heading(devices, "devices on three instances");
-            connect(ports, PASSWORD, device -> subscriptions(queues, device));
-            for (String queue : queues) {
-                row(
-                        "One command to each from queue " + (queues.indexOf(queue) + 1) + ", s",
-                        round(ports.get(0), PASSWORD, queue));
-                services.get(0).queues().await(queue, counts -> counts.messages() == 0);
-            }
-            for (ServiceProcess service : services) {
-                await().untilAsserted(
-                                () -> assertThat(service.get("/status").body()).contains("\"status\":\"ok\""));
-                row(
-                        "Live heap of instance " + (services.indexOf(service) + 1) + ", MB",
-                        megabytes(DirectBench.liveHeapBytes(service)));
-            }
-            TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
-            row("Instance 1 when idle, % of a core", idlePercent(services.get(0), List.of()));
-        } finally {
-            services.forEach(ServiceProcess::close);
-            closeClients();
-        }
-    }
-
-    private static String queueOf(ServerAddress owner, List<ServerAddress> peers) {
-        return IntStream.range(0, 1_000)
-                .mapToObj(number -> "commands" + number)
-                .filter(name -> Instances.owner(name, peers).equals(owner))
-                .findFirst()
-                .orElseThrow();
     }
 
     void passwordFile() throws Exception {

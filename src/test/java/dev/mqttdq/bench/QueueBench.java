@@ -36,7 +36,7 @@ final class QueueBench {
                 case "idle" -> new DeviceQueuesBench(directory, size.orElse(1_000)).idle();
                 case "connected" -> new ConnectedFleetBench(directory, size.orElse(18_000)).connected(pauses);
                 case "commands" -> new ConnectedFleetBench(directory, size.orElse(18_000)).besideRabbitMq();
-                case "cluster" -> new ConnectedFleetBench(directory, size.orElse(13_500)).cluster();
+
                 case "users" -> new ConnectedFleetBench(directory, size.orElse(100_000)).passwordFile();
                 default ->
                     throw new IllegalArgumentException("Unknown mode '" + mode + "'; bench/README.md lists the modes");

@@ -189,7 +189,7 @@ class HelmChartTest {
         assertThat(at(pod, "volumes", 3, "secret", "secretName")).isEqualTo("cloud-tls");
         assertThat(at(container, "volumeMounts", 4, "mountPath")).isEqualTo("/tls");
         assertThat(at(container, "args", 3)).isEqualTo("--logging.structured.format.console=ecs");
-        assertThat(at(container, "env", 17, "name")).isEqualTo("TZ");
+        assertThat(at(container, "env", 16, "name")).isEqualTo("TZ");
         assertThat(at(container, "envFrom", 1, "configMapRef", "name")).isEqualTo("proxies");
     }
 

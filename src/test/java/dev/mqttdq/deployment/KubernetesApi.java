@@ -4,12 +4,8 @@ import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
-import io.fabric8.kubernetes.api.model.Endpoints;
-import io.fabric8.kubernetes.api.model.EndpointsBuilder;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.fabric8.kubernetes.api.model.Service;
-import io.fabric8.kubernetes.api.model.ServiceBuilder;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -132,33 +128,6 @@ final class KubernetesApi implements AutoCloseable {
                 .endSpec()
                 .build();
         use(client -> client.resource(set).create());
-    }
-
-    /** Has a Service {@code mqtt-dq} with one pod behind it, whose port {@code http} is this one of this machine. */
-    KubernetesApi serve(int port) {
-        Service service = new ServiceBuilder()
-                .withMetadata(named("mqtt-dq"))
-                .withNewSpec()
-                .withType("ClusterIP")
-                .endSpec()
-                .build();
-        Endpoints endpoints = new EndpointsBuilder()
-                .withMetadata(named("mqtt-dq"))
-                .addNewSubset()
-                .addNewAddress()
-                .withIp("127.0.0.1")
-                .endAddress()
-                .addNewPort()
-                .withName("http")
-                .withPort(port)
-                .endPort()
-                .endSubset()
-                .build();
-        use(client -> {
-            client.resource(service).create();
-            client.resource(endpoints).create();
-        });
-        return this;
     }
 
     /** Lets a service believe that it runs in a pod of this cluster. */

@@ -49,13 +49,14 @@ class PackagedJarIT {
 
     @Test
     @Tag("slow")
-    void watchesItsConfigMapDiscoversPeersAndChecksItsStatefulSetBeforeDraining() throws IOException {
+    void watchesItsConfigMapAndChecksItsStatefulSetBeforeDraining() throws IOException {
         int absent = Ports.free();
-        api.start().serve(absent).scale(1);
+        api.start().scale(1);
         api.put("mqtt-dq.remotes.far.server: \"127.0.0.1:2\"");
         try (ServiceProcess service = api.pod(ServiceProcess.builder("packaged", directory.resolve("data")))
                 .plainJar()
                 .property("mqtt-dq.cluster.enabled", "true")
+                .property("mqtt-dq.cluster.peers", "127.0.0.1:" + absent)
                 .env("HOSTNAME", "mqtt-dq-1")
                 .start()
                 .awaitReady()) {

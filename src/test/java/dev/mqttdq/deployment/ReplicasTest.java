@@ -2,6 +2,7 @@ package dev.mqttdq.deployment;
 
 import static dev.mqttdq.deployment.Manifest.at;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
@@ -22,6 +23,8 @@ import java.util.Map;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ssl.SslProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.env.YamlPropertySourceLoader;
@@ -45,6 +48,23 @@ class ReplicasTest {
             .withName("dq")
             .withNamespace("plant")
             .withKubeVersion("1.30.0");
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "config: 'queues.declare.jobs.topic_filter = j'",
+                "config: |\n  queues {\n    declare { jobs {} }\n  }",
+                "application: {mqtt-dq: {queues: {declare: {jobs: {}}}}}"
+            })
+    void aDiskClusterWithAQueueIsRefusedWithTheStep(String values, @TempDir Path directory) throws IOException {
+        chart.withValuesFile(Files.writeString(directory.resolve("values.yaml"), values))
+                .set("cluster.order", "unordered")
+                .set("secrets.login", "login");
+        assertThat(chart.call()).contains("StatefulSet");
+
+        assertThatThrownBy(chart.set("replicaCount", 2)::call)
+                .hasMessageContainingAll("engine.type to kafka", "messages export --remove");
+    }
 
     @Test
     void findEachOtherByTheirNames() throws IOException {
@@ -159,7 +179,6 @@ class ReplicasTest {
                 .load()
                 .queues();
 
-        assertThat(queues.declared()).containsOnlyKeys("orders");
         assertThat(queues.listener().users()).containsEntry("worker", new Secret(HASH));
     }
 

@@ -409,7 +409,7 @@ class KubernetesIT {
 
     @Test
     void laterChangesTakeEffectOrAreReported(Kubelet kubelet) {
-        Site site = new Site(kubelet, "later");
+        Site site = new Site(kubelet, "later").withoutQueue();
         try (Traffic traffic = new Traffic()) {
             bridgesInApplicationGetTheChosenDefaults(site);
             traffic.begin();
@@ -541,7 +541,7 @@ class KubernetesIT {
 
     @Test
     void previousReleaseUpgradesScalesAndRotatesSecrets(Kubelet kubelet) {
-        Site site = new Site(kubelet, "upgrade");
+        Site site = new Site(kubelet, "upgrade").withoutQueue();
         try (Traffic traffic = new Traffic()) {
             site.values(OFFLINE, "image: {tag: " + Images.PREVIOUS + "}");
             site.install(Releases.source(Images.PREVIOUS).resolve(CHART));
@@ -558,7 +558,7 @@ class KubernetesIT {
             int duplicates = traffic.duplicates();
             site.scale(3);
             site.awaitHealthy(3);
-            site.awaitQueueBacklog(2);
+            site.awaitShare(2);
             long connections = traffic.connections("-north ");
             // The running pods still have the old values, and must drain regardless.
             site.rotate("mqtt-dq-login", Map.of("password", "rotated-password", "cluster", "rotated-secret"));
@@ -570,7 +570,6 @@ class KubernetesIT {
                     .as("duplicates from scaling")
                     .isLessThan((traffic.received() - received) / 10);
             assertThat(site.pod(0)).isSameAs(first);
-            assertThat(site.log("2")).contains("messages to its new owner");
 
             site.rotate("mqtt-dq-environment", Map.of("EMQXDQ_CLOUD_PASSWORD", Traffic.ROTATED_PASSWORD));
             site.edit("remotes.cloud.username = rotated");
@@ -579,13 +578,12 @@ class KubernetesIT {
             site.awaitHealthy(1);
             traffic.assertNothingLost();
             assertThat(traffic.connections("rotated")).isPositive();
-            traffic.assertQueueComplete(site.pod(0), site.queue);
         }
     }
 
     @Test
     void threeReplicasFormAClusterAndReportAnUndrainedOne(Kubelet kubelet) {
-        Site site = new Site(kubelet, "cluster");
+        Site site = new Site(kubelet, "cluster").withoutQueue();
         try (Traffic traffic = new Traffic()) {
             site.values(OFFLINE, """
                     replicaCount: 3
@@ -598,7 +596,7 @@ class KubernetesIT {
             assertThat(site.get(1, "/status").at("/cluster/responded_nodes")).hasSize(3);
             traffic.begin();
             traffic.burst(300);
-            site.awaitQueueBacklog(2);
+            site.awaitShare(2);
 
             site.scale(2);
             site.awaitEvent("ReplicaNotDrained", "mqtt-dq-2");
@@ -613,13 +611,12 @@ class KubernetesIT {
             site.edit(Map.of("mqtt-dq.bridges.north.remote", "cloud"));
             site.awaitHealthy(3);
             traffic.assertNothingLost();
-            traffic.assertQueueComplete(site.pod(0), site.queue);
         }
     }
 
     @Test
     void aReplicaThatReturnsForItsBacklogRaisesNoAlarm(Kubelet kubelet) {
-        Site site = new Site(kubelet, "returning");
+        Site site = new Site(kubelet, "returning").withoutQueue();
         try (Traffic traffic = new Traffic()) {
             site.values(OFFLINE, """
                     replicaCount: 2

@@ -3,8 +3,6 @@ package dev.mqttdq.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.placement.Instances;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +18,9 @@ final class Site {
 
     private static final String API = "/api/v5/plugin_api/emqx_bridge_mqtt_dq";
 
-    /** A queue that pod 2 owns in a cluster of three. */
-    final String queue;
+    final String queue = "orders";
+
+    private boolean declaresQueue = true;
 
     /** The variables that the manual asks the user to set, with a local broker that ignores its password. */
     static final String PASSWORDS = "EMQXDQ_CLOUD_PASSWORD=" + Traffic.PASSWORD + " EMQXDQ_LOCAL_PASSWORD=unused\n";
@@ -33,14 +32,12 @@ final class Site {
     Site(Kubelet kubelet, String namespace) {
         this.kubelet = kubelet;
         this.namespace = namespace;
-        List<ServerAddress> peers = IntStream.range(0, 3)
-                .mapToObj(i -> new ServerAddress("mqtt-dq-%d.mqtt-dq-headless.%s.svc".formatted(i, namespace), 8080))
-                .toList();
-        queue = IntStream.range(0, 100)
-                .mapToObj(i -> "orders" + i)
-                .filter(name -> Instances.owner(name, peers).equals(peers.get(2)))
-                .findFirst()
-                .orElseThrow();
+    }
+
+    /** For a site that becomes a disk cluster, which has no message queues. */
+    Site withoutQueue() {
+        declaresQueue = false;
+        return this;
     }
 
     /** The commands under a heading of the manual, for this namespace. */
@@ -54,16 +51,19 @@ final class Site {
 
     /** The bridges "north" and "south" and the queue, followed by overrides. */
     String config(String overrides) {
+        String declaration = declaresQueue
+                ? "queues.declare." + queue + " { topic_filter = \"south/#\", is_lastvalue = false }"
+                : "";
         return """
                 local.server = "%s:%d"
                 remotes.cloud { server = "%1$s:%d", ssl.enable = false, username = site, password = "${EMQXDQ_CLOUD_PASSWORD}" }
                 remotes.offline.server = "%1$s:1"
                 bridges.north { remote = cloud, filter_topic = "north/#", remote_topic = "${topic}", pool_size = 1 }
                 bridges.south { remote = cloud, filter_topic = "south/#", remote_topic = "${topic}", pool_size = 1 }
-                queues.declare.%s { topic_filter = "south/#", is_lastvalue = false }
+                %s
                 queues.listener { allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
                 %s
-                """.formatted(ControlPlane.HOST, Traffic.LOCAL_PORT, Traffic.REMOTE_PORT, queue, overrides);
+                """.formatted(ControlPlane.HOST, Traffic.LOCAL_PORT, Traffic.REMOTE_PORT, declaration, overrides);
     }
 
     /** Writes the values.yaml that the documented commands read. */
@@ -225,6 +225,12 @@ final class Site {
     void awaitQueueBacklog(int ordinal) {
         await().untilAsserted(
                         () -> assertThat(metrics(ordinal)).containsPattern("mqtt_dq_queue_messages\\{.*} [1-9]\\d"));
+    }
+
+    /** Waits until this pod has stored messages of a bridge. */
+    void awaitShare(int ordinal) {
+        await().untilAsserted(() -> assertThat(metrics(ordinal))
+                .containsPattern("mqtt_dq_enqueue_latency_seconds_count\\{.*north.*} [1-9]\\d"));
     }
 
     String metrics(int ordinal) {

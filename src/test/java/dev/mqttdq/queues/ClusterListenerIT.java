@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk cluster whose queue has the listener as its source. */
-@Tag("slow")
+/** Two instances on Kafka, whose queue has the listener as its source. */
+@Tag("system")
+@Tag("kafka")
 class ClusterListenerIT {
 
     @Test
     void eachInstanceRelaysToTheOwnerAndHonoursNoLocal(@TempDir Path directory) {
         List<QueueNode> nodes = QueueNode.cluster(
                 directory,
-                directory.resolve("peers.properties"),
                 "127.0.0.1:" + Ports.free(),
                 Map.of("direct-a", ServiceProcess.Builder::inside, "direct-b", ServiceProcess.Builder::inside));
         try (QueueNode a = nodes.get(0);
@@ -36,6 +36,7 @@ class ClusterListenerIT {
                     """));
             nodes.forEach(node ->
                     await().until(() -> node.process().get("/config").body().contains("jobs/#")));
+            QueueNode.ownerFirst(nodes, "jobs");
             a.queues().awaitConnected("jobs");
             try (WireClient atA = WireClient.mqtt5(a.awaitListener(), "a");
                     WireClient atB = WireClient.mqtt5(b.awaitListener(), "b")) {
@@ -53,13 +54,6 @@ class ClusterListenerIT {
                     assertThat(WireClient.text(client.nextPublish())).isEqualTo(expected);
                 });
             }
-            assertThat(a.queues()
-                            .send(
-                                    "POST",
-                                    "/queues",
-                                    "{\"name\": \"x\", \"topic_filter\": \"x\", \"source\": \"listener\"}")
-                            .body())
-                    .contains("only if the queue is declared");
         }
     }
 }

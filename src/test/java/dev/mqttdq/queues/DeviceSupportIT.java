@@ -15,6 +15,7 @@ import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.StatusApi;
 import dev.mqttdq.testkit.UserShell;
 import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -37,8 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The view of a device and the actions on it, at each of two instances. */
-@Tag("slow")
+/** The view of a device and the actions on it, at each of two instances on Kafka. */
+@Tag("system")
+@Tag("kafka")
 class DeviceSupportIT {
 
     private static List<QueueNode> nodes = List.of();
@@ -49,10 +51,7 @@ class DeviceSupportIT {
                 .property("mqtt-dq.viewer.username", "desk")
                 .property("mqtt-dq.viewer.password", "desk");
         nodes = QueueNode.cluster(
-                directory,
-                directory.resolve("peers.properties"),
-                "127.0.0.1:" + Ports.free(),
-                Map.of("support-a", options, "support-b", options));
+                directory, "127.0.0.1:" + Ports.free(), Map.of("support-a", options, "support-b", options));
         nodes.forEach(node -> node.configure("""
                 declare {
                   commands { source = listener, topic_filter = "d/+/cmd", is_lastvalue = false, consumers = devices, outcome_queue = history }
@@ -62,11 +61,12 @@ class DeviceSupportIT {
                     limits.max_group_message_count = 1, dead_letter_limits = true, outcome_queue = missing
                   }
                 }
+                listener.rules = [{ allow = true, topics = ["$queue/#", "#"] }, { allow = true, publish = true, topics = ["s/+"] }]
                 listener.users { one = "{noop}secret", two = "{noop}secret" }
                 """));
         for (QueueNode node : nodes) {
             for (String queue : List.of("commands", "history", "small")) {
-                await().until(() -> node.queues().exists(queue));
+                QueueNode.ownerFirst(List.of(node), queue);
                 node.queues().awaitConnected(queue);
             }
         }
@@ -292,7 +292,12 @@ class DeviceSupportIT {
     @RequiresPrograms({"bash", "python3"})
     void aTerminalAsksBeforeDeletingAnIdThatIsInBothLists(@TempDir Path directory) throws Exception {
         QueueNode node = nodes.get(0);
-        List.of("s/a", "s/b", "s/b").forEach(topic -> cli(node, 0, "messages", "send", "small", topic, "x"));
+        try (WireClient backend = WireClient.mqtt5(node.awaitListener(), "backend")) {
+            for (String topic : List.of("s/a", "s/b", "s/b")) {
+                backend.publish(topic, "x", 1, 1);
+                assertThat(backend.nextReply(MqttMessageType.PUBACK, 1)).isZero();
+            }
+        }
         await().until(() -> view(node, "small", "b").deadLetters().size() == 1);
         String script = """
                 export -f java mqtt-dq

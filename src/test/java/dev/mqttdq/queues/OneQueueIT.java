@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.cluster.view.PeerAccess;
-import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.PublishProperties;
-import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.testkit.CertificateAuthority;
-import dev.mqttdq.testkit.DeviceSituations;
 import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
@@ -29,10 +26,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -48,36 +45,36 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Three instances: each queue is one, wherever its consumers are connected and whoever is asked about it. The listener
- * of the second speaks TLS, with a certificate that nobody has heard of; it alone has a process of its own, to be
- * killed.
+ * Three instances on Kafka: each queue is one, wherever its consumers are connected and whoever is asked about it. The
+ * listener of the second uses TLS, with a self-signed certificate.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @RequiresPrograms("mosquitto")
-@Tag("slow")
+@Tag("system")
+@Tag("kafka")
 @Tag("ci")
 class OneQueueIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
-
-    private Path list;
     private Mosquitto local;
     private List<QueueNode> nodes;
+    private QueueNode secure;
 
     @BeforeAll
     void start(@TempDir Path directory) {
         local = Mosquitto.started();
-        list = directory.resolve("list.properties");
+
         KeyPairFiles keys = CertificateAuthority.create(directory, "somebody").selfSigned("elsewhere");
         Map<String, UnaryOperator<ServiceProcess.Builder>> options = new LinkedHashMap<>();
         options.put("a", ServiceProcess.Builder::inside);
         options.put(
                 "b",
-                builder -> builder.property("mqtt-dq.queues.listener.ssl.bundle", "own")
+                builder -> builder.inside()
+                        .property("mqtt-dq.queues.listener.ssl.bundle", "own")
                         .property("spring.ssl.bundle.pem.own.keystore.certificate", "file:" + keys.certificate())
                         .property("spring.ssl.bundle.pem.own.keystore.private-key", "file:" + keys.key()));
         options.put("c", ServiceProcess.Builder::inside);
-        nodes = QueueNode.cluster(directory, list, local.address(), options);
+        nodes = QueueNode.cluster(directory, local.address(), options);
+        secure = nodes.get(1);
     }
 
     @AfterAll
@@ -86,20 +83,26 @@ class OneQueueIT {
         local.close();
     }
 
-    /** A name whose queue this instance has. */
-    private String nameAt(QueueNode owner, String prefix) {
-        return IntStream.range(0, 100)
-                .mapToObj(number -> prefix + number)
-                .filter(name -> owner(name) == owner)
-                .findFirst()
-                .orElseThrow();
+    /**
+     * Creates queues until one runs at an instance that passes the test, and returns its name. The others stay idle,
+     * because a deletion could move queues.
+     */
+    private String create(Predicate<QueueNode> at, String prefix, boolean lastValue, String fields) {
+        for (int number = 0; number < 2 * nodes.size(); number++) {
+            String name = prefix + number;
+            String settings = "\"is_lastvalue\": " + lastValue + (fields.isEmpty() ? "" : ", " + fields);
+            nodes.get(0).queues().create(name, prefix + "/#", settings);
+            if (at.test(QueueNode.ownerFirst(nodes, name).get(0))) {
+                return name;
+            }
+            nodes.get(0).queues().update(name, "\"source\": \"(none)\"");
+        }
+        throw new AssertionError("the queues are not spread over the instances");
     }
 
-    private QueueNode owner(String queue) {
-        List<ServerAddress> addresses = nodes.stream()
-                .map(node -> new ServerAddress("127.0.0.1", node.process().port()))
-                .toList();
-        return nodes.get(addresses.indexOf(Instances.owner(queue, addresses)));
+    /** Both other instances relay it, over TLS. */
+    private String createAtSecure(String prefix, String fields) {
+        return create(secure::equals, prefix, false, fields);
     }
 
     private void publish(String topic, int count) {
@@ -111,8 +114,7 @@ class OneQueueIT {
 
     @Test
     void aConsumerAtAnyInstanceReceivesAQueueCreatedAtAnyInstance() {
-        String queue = nameAt(nodes.get(1), "orders");
-        nodes.get(0).queues().createRegular(queue, "orders/#", "");
+        String queue = createAtSecure("orders", "");
         try (QueueConsumer consumer = nodes.get(2).consume("mqttv5", queue)) {
             publish("orders/t", 3000);
 
@@ -124,14 +126,11 @@ class OneQueueIT {
             assertThat(names(node)).containsOnlyOnce(queue);
             assertThat(node.queues().counts(queue).enqueued()).isEqualTo(3000);
         }
-        nodes.get(1).queues().delete(queue);
-        assertThat(nodes).noneMatch(node -> node.queues().exists(queue));
     }
 
     @Test
     void aGroupAndTheGracePeriodWorkAtAnotherInstance() {
-        String queue = nameAt(nodes.get(1), "commands");
-        nodes.get(0).queues().createRegular(queue, "fleet/#", "\"group_levels\": 2, \"unsubscribe_grace\": \"5m\"");
+        String queue = createAtSecure("fleet", "\"group_levels\": 2, \"unsubscribe_grace\": \"5m\"");
         publish("fleet/a/cmd", 2);
         publish("fleet/b/cmd", 2);
         String topic = "$share/" + queue + "/fleet/b/#";
@@ -147,16 +146,6 @@ class OneQueueIT {
         assertThat(ServiceProcess.parse(nodes.get(0).queues().send("GET", "/queue/" + queue + "/groups", ""))
                         .findValuesAsString("messages"))
                 .containsExactly("2", "1");
-        nodes.get(1).queues().delete(queue);
-    }
-
-    @Test
-    void aDeviceGetsItsCommandsAtAnyInstanceAndTheirOutcomesReachAnother() {
-        QueueNode other = nodes.get(0);
-        try (DeviceSituations pump = new DeviceSituations(
-                other.queues(), nameAt(nodes.get(2), "pumps"), nameAt(nodes.get(1), "results"), local.port())) {
-            pump.run(other.awaitListener(), other.awaitListener(), nodes.get(2).awaitListener());
-        }
     }
 
     private static List<String> names(QueueNode node) {
@@ -169,8 +158,7 @@ class OneQueueIT {
 
     @Test
     void consumersAtDifferentInstancesShareAQueue() {
-        String queue = nameAt(nodes.get(1), "shared");
-        nodes.get(0).queues().createRegular(queue, "shared/#", "\"dispatch_strategy\": \"round_robin\"");
+        String queue = createAtSecure("shared", "\"dispatch_strategy\": \"round_robin\"");
         try (QueueConsumer atA = nodes.get(0).consume("mqttv5", queue);
                 QueueConsumer atC = nodes.get(2).consumeBeside(1, "mqttv5", queue)) {
             try (Publisher publisher = Publisher.to(local)) {
@@ -191,8 +179,7 @@ class OneQueueIT {
 
     @Test
     void aLastValueNeverGoesBackwards() {
-        String queue = nameAt(nodes.get(1), "values");
-        nodes.get(2).queues().create(queue, "values/#", "");
+        String queue = create(secure::equals, "values", true, "");
         try (QueueConsumer consumer = nodes.get(0).consume("mqttv5", queue)) {
             List<Publisher> publishers =
                     IntStream.range(0, 4).mapToObj(i -> Publisher.to(local)).toList();
@@ -221,16 +208,12 @@ class OneQueueIT {
 
     @Test
     void theOwnerReceivesEveryAcknowledgement() {
-        String queue = nameAt(nodes.get(0), "answers");
-        String dead = nameAt(nodes.get(1), "dead");
-        nodes.get(2).queues().createRegular(dead, "nothing/else", "");
-        nodes.get(1)
-                .queues()
-                .createRegular(
-                        queue,
-                        "answers/#",
-                        "\"max_deliveries\": 2, \"dead_letter_bytes\": 0, \"dead_letter_queue\": \"%s\""
-                                .formatted(dead));
+        String dead = createAtSecure("dead", "");
+        String queue = create(
+                nodes.get(0)::equals,
+                "answers",
+                false,
+                "\"max_deliveries\": 2, \"dead_letter_bytes\": 0, \"dead_letter_queue\": \"%s\"".formatted(dead));
         try (WireClient client = nodes.get(2).client(queue)) {
             publish("answers/t", 1);
             MqttPublishMessage first = client.nextPublish();
@@ -260,98 +243,8 @@ class OneQueueIT {
     }
 
     @Test
-    void nothingIsLostWhileTheOwnerIsUnreachable() {
-        QueueNode owner = nodes.get(1);
-        String queue = nameAt(owner, "killed");
-        nodes.get(0).queues().createRegular(queue, "killed/#", "");
-        try (QueueConsumer atA = nodes.get(0).consume("mqttv5", queue);
-                QueueConsumer atC = nodes.get(2).consumeBeside(1, "mqttv5", queue);
-                Publisher publisher = Publisher.to(local)) {
-            publisher.publishEach(1000, 1, "killed/t");
-            atA.awaitLines(1);
-            owner.kill();
-            publisher.publishEach(1000, 1, "killed/t");
-            assertThat(nodes.get(0).queues().send("GET", "/queue/" + queue, "").statusCode())
-                    .isEqualTo(503);
-
-            owner.startAgainInside();
-
-            assertThat(publisher.awaitAcknowledged()).isZero();
-            List<Long> numbers = new ArrayList<>();
-            await("all messages").atMost(PATIENCE).until(() -> {
-                numbers.clear();
-                numbers.addAll(atA.numbers());
-                numbers.addAll(atC.numbers());
-                return new HashSet<>(numbers).size() == 2000;
-            });
-            nodes.get(0).queues().await(queue, counts -> counts.messages() == 0);
-            // Only what was under way, or answered and not on disk yet, comes again.
-            assertThat(numbers.stream().filter(number -> number >= 1000))
-                    .hasSize(1000)
-                    .doesNotHaveDuplicates();
-        }
-    }
-
-    @Test
-    void aQueueMovesWithThePeerListAndItsFormerOwnerDeliversTheRest() {
-        QueueNode former = nodes.get(2);
-        String queue = nameAt(former, "moved");
-        String deleted = nameAt(former, "deleted");
-        former.queues().createRegular(queue, "moved/#", "");
-        former.queues().createRegular(deleted, "moved/#", "");
-        publish("moved/t", 100);
-        former.queues().await(queue, counts -> counts.messages() == 100);
-        List<Integer> ports = nodes.stream().map(node -> node.process().port()).toList();
-        try {
-            assertThat(drain(former, "POST")).isEqualTo("draining");
-            tell(ports.subList(0, 2));
-            await("the new owner has both")
-                    .atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(List.of(queue, deleted))
-                            .map(former.queues()::counts)
-                            .allMatch(counts -> counts.localConnected() && counts.enqueued() == 0));
-            nodes.get(0).queues().delete(deleted);
-            publish("moved/u", 100);
-
-            try (QueueConsumer consumer = nodes.get(0).consume("mqttv5", queue)) {
-                assertThat(consumer.awaitLines(200).lines()).hasSize(200).doesNotHaveDuplicates();
-                await("nothing is left there")
-                        .atMost(PATIENCE)
-                        .until(() -> drain(former, "GET").equals("drained"));
-            }
-        } finally {
-            tell(ports);
-            await("all have the list")
-                    .atMost(PATIENCE)
-                    .until(() -> nodes.stream().allMatch(node -> node.queues().exists(queue)));
-        }
-    }
-
-    private static String drain(QueueNode node, String method) {
-        HttpResponse<String> answer = method.equals("POST")
-                ? node.process().managementPost("/actuator/drain", "{\"deadline_s\": 60}")
-                : node.process().management("/actuator/drain");
-        return ServiceProcess.parse(answer).path("state").stringValue();
-    }
-
-    @Test
-    void aSubscriptionCreatesItsQueueAtTheOwner() {
-        String other = nameAt(nodes.get(0), "present");
-        nodes.get(0).queues().create(other, "present/#", "");
-        String queue = nameAt(nodes.get(1), "wanted");
-        try (WireClient client = WireClient.mqtt5(nodes.get(2).awaitListener(), "wants")) {
-            client.subscribe("$queue/" + queue + "/wanted/#");
-            publish("wanted/t", 1);
-
-            assertThat(client.nextPublish().variableHeader().topicName()).isEqualTo("wanted/t");
-            assertThat(nodes.get(0).queues().counts(queue).subscribers()).isEqualTo(1);
-        }
-    }
-
-    @Test
     void aRelayedConsumerLeavesAnOversizedMessageToOthers() {
-        String queue = nameAt(nodes.get(0), "sized");
-        nodes.get(0).queues().createRegular(queue, "sized/#", "");
+        String queue = createAtSecure("sized", "");
         try (Publisher publisher = Publisher.to(local);
                 QueueConsumer small = QueueConsumer.start(
                         nodes.get(2).awaitListener(),
@@ -372,68 +265,10 @@ class OneQueueIT {
     }
 
     @Test
-    void aRenameThatMovesTheQueueIsTransparentToConsumers() {
-        String before = nameAt(nodes.get(0), "before");
-        String after = nameAt(nodes.get(1), "after");
-        nodes.get(2).queues().createRegular(before, "renamed/#", "");
-        try (QueueConsumer consumer = nodes.get(2).consume("mqttv5", before)) {
-            nodes.get(2).queues().send("POST", "/queue/" + before + "/rename?to=" + after, "");
-            await("its new owner has it")
-                    .atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(nodes.get(2).queues().counts(after))
-                            .matches(counts -> counts.localConnected() && counts.subscribers() == 1));
-            publish("renamed/t", 100);
-
-            assertThat(consumer.awaitLines(100).lines()).hasSize(100).doesNotHaveDuplicates();
-        }
-    }
-
-    @Test
-    void aMoveKeepsDeadLettersReachableAndDeletingByIdAffectsOnlyTheOwner() {
-        QueueNode former = nodes.get(2);
-        String queue = nameAt(former, "letters");
-        String path = "/queue/" + queue + "/messages";
-        former.queues()
-                .createRegular(
-                        queue, "letters/#", "\"limits\": {\"max_message_count\": 3}, \"dead_letter_limits\": true");
-        publish("letters/old", 5);
-        await().until(() -> messages(path + "?state=dead").size() == 2);
-        JsonNode letters = messages(path + "?state=dead");
-        List<Integer> ports = nodes.stream().map(node -> node.process().port()).toList();
-        try {
-            tell(ports.subList(0, 2));
-            await().atMost(PATIENCE).untilAsserted(() -> {
-                assertThat(former.queues().counts(queue).enqueued()).isZero();
-                JsonNode moved = messages(path + "?state=dead");
-                List.of("topic", "payload", "reason", "detail")
-                        .forEach(field -> assertThat(moved.findValues(field)).isEqualTo(letters.findValues(field)));
-            });
-
-            assertThat(former.queues()
-                            .send("DELETE", path + "?id=0-2&id=0-3&id=0-4", "")
-                            .body())
-                    .isEqualTo("{\"deleted\":0}");
-            assertThat(former.queues()
-                            .send("POST", path + "/resend?topic=%23", "")
-                            .body())
-                    .isEqualTo("{\"resent\":2}");
-            try (QueueConsumer consumer = nodes.get(0).consume("mqttv5", queue)) {
-                assertThat(consumer.awaitLines(5).numbers()).containsExactlyInAnyOrder(0L, 1L, 2L, 3L, 4L);
-            }
-        } finally {
-            tell(ports);
-            await().atMost(PATIENCE)
-                    .until(() -> nodes.stream().allMatch(node -> node.queues().exists(queue)));
-        }
-    }
-
-    @Test
     void aNameInUseAtAnotherInstanceIsRejected() {
-        String first = nameAt(nodes.get(0), "first");
-        String second = nameAt(nodes.get(1), "second");
+        String first = create(nodes.get(0)::equals, "first", false, "");
+        String second = createAtSecure("second", "");
         QueuesApi api = nodes.get(2).queues();
-        api.createRegular(first, "first/#", "");
-        api.createRegular(second, "second/#", "");
 
         assertThat(api.send("POST", "/queue/" + first + "/rename?to=" + second, "")
                         .body())
@@ -442,14 +277,10 @@ class OneQueueIT {
                                 "POST",
                                 "/queues",
                                 "{\"name\": \"%s\", \"topic_filter\": \"a\", \"renamed_from\": \"%s\"}"
-                                        .formatted(nameAt(nodes.get(0), "third"), second))
+                                        .formatted("third", second))
                         .statusCode())
                 .isEqualTo(400);
-        assertThat(api.send(
-                                "POST",
-                                "/queues",
-                                "{\"name\": \"%s\", \"topic_filter\": \"a\"}"
-                                        .formatted(nameAt(nodes.get(0), "in valid")))
+        assertThat(api.send("POST", "/queues", "{\"name\": \"%s\", \"topic_filter\": \"a\"}".formatted("in valid"))
                         .statusCode())
                 .isEqualTo(400);
         assertThat(api.send(
@@ -462,36 +293,33 @@ class OneQueueIT {
 
     @Test
     void aRemoteDeadLetterQueueReceivesEvictedAndLargeMessagesAsNew() {
-        String queue = nameAt(nodes.get(0), "evicting");
-        String dead = nameAt(nodes.get(1), "evicted");
+        String dead = createAtSecure("evicted", "");
         QueuesApi api = nodes.get(2).queues();
-        api.createRegular(
-                queue,
-                "evicting/#",
+        String queue = create(
+                nodes.get(0)::equals,
+                "evicting",
+                false,
                 "\"data_retention_period\": 1, \"dead_letter_limits\": true, \"dead_letter_queue\": \"%s\""
                         .formatted(dead));
+        Instant published = Instant.now();
         try (Publisher publisher = Publisher.to(local)) {
-            publisher.publish("evicting/large", new byte[3_500_000], 1, false, new MqttProperties());
+            publisher.publish("evicting/large", new byte[900_000], 1, false, new MqttProperties());
             publisher.publish("evicting/small", 1);
             assertThat(publisher.awaitAcknowledged()).isZero();
         }
         api.await(queue, counts -> counts.enqueued() == 2 && counts.messages() == 0);
-        Instant evicted = Instant.now();
-
-        api.createRegular(dead, "nothing/else", "");
 
         api.await(dead, counts -> counts.messages() == 2);
         JsonNode arrived = messages("/queue/" + dead + "/messages");
         assertThat(arrived.findValuesAsString("topic")).containsExactly("evicting/large", "evicting/small");
         assertThat(arrived.findValuesAsString("time"))
-                .allMatch(time -> Instant.parse(time).isAfter(evicted));
+                .allMatch(time -> Instant.parse(time).isAfter(published));
         await().until(() -> messages("/queue/" + queue + "/messages?state=dead").isEmpty());
     }
 
     @Test
     void anyInstanceExportsTheWholeQueue() {
-        String queue = nameAt(nodes.get(0), "export");
-        nodes.get(0).queues().createRegular(queue, "export/#", "");
+        String queue = createAtSecure("export", "");
         publish("export/t", 2100);
         nodes.get(0).queues().await(queue, counts -> counts.messages() == 2100);
 
@@ -507,8 +335,7 @@ class OneQueueIT {
     @Test
     void aTransferFromAPeerWithAnotherClockKeepsTheAge() {
         QueueNode owner = nodes.get(0);
-        String queue = nameAt(owner, "skewed");
-        owner.queues().createRegular(queue, "skewed/#", "");
+        String queue = create(owner::equals, "skewed", false, "");
         ApplicationMessage message =
                 new ApplicationMessage("t", new byte[1], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE);
         long age = Duration.ofDays(2).toMillis();
@@ -532,12 +359,5 @@ class OneQueueIT {
 
     private JsonNode messages(String path) {
         return ServiceProcess.parse(nodes.get(0).queues().send("GET", path, "")).path("messages");
-    }
-
-    private void tell(List<Integer> ports) {
-        QueueNode.list(list, ports);
-        nodes.forEach(node -> assertThat(
-                        node.process().managementPost("/actuator/refresh", "").statusCode())
-                .isEqualTo(200));
     }
 }

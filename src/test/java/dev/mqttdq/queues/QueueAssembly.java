@@ -5,10 +5,10 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
+import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
-import dev.mqttdq.testkit.OneInstance;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

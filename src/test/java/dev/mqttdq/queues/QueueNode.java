@@ -2,29 +2,34 @@ package dev.mqttdq.queues;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.KafkaCluster;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.QueueConsumer;
 import dev.mqttdq.testkit.QueuesApi;
 import dev.mqttdq.testkit.ServiceProcess;
-import dev.mqttdq.testkit.WholeFile;
 import dev.mqttdq.testkit.WireClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The service as a process of its own, with a listener that lets anybody in. It may be killed and started again. */
 final class QueueNode implements AutoCloseable {
 
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    private final String name;
     private final ServiceProcess.Builder builder;
     private final int listenerPort = Ports.free();
     private final String local;
     private ServiceProcess process;
 
-    private QueueNode(ServiceProcess.Builder builder, String local, String queues) {
+    private QueueNode(String name, ServiceProcess.Builder builder, String local, String queues) {
+        this.name = name;
         this.builder = builder;
         this.local = local;
         configure(queues);
@@ -40,7 +45,7 @@ final class QueueNode implements AutoCloseable {
     static QueueNode starting(
             String name, Path directory, String local, String queues, UnaryOperator<ServiceProcess.Builder> options) {
         return new QueueNode(
-                options.apply(ServiceProcess.builder("queues-" + name, directory.resolve(name))), local, queues);
+                name, options.apply(ServiceProcess.builder("queues-" + name, directory.resolve(name))), local, queues);
     }
 
     /** Ready. */
@@ -56,33 +61,49 @@ final class QueueNode implements AutoCloseable {
     }
 
     /**
-     * Several that have the same queues, ready.
+     * Several on one Kafka, ready.
      *
-     * @param list file with the settings that say who they are; it is read again when they are told to
      * @param options by name, in their order
      */
     static List<QueueNode> cluster(
-            Path directory, Path list, String local, Map<String, UnaryOperator<ServiceProcess.Builder>> options) {
-        List<ServiceProcess.Builder> builders = options.entrySet().stream()
-                .map(node -> node.getValue()
-                        .apply(ServiceProcess.builder("queues-" + node.getKey(), directory.resolve(node.getKey()))
-                                .property("mqtt-dq.node-name", node.getKey())
-                                .property("spring.config.additional-location", "file:" + list)))
-                .toList();
-        list(list, builders.stream().map(ServiceProcess.Builder::port).toList());
-        List<QueueNode> nodes = builders.stream()
-                .map(builder -> new QueueNode(builder, local, ""))
+            Path directory, String local, Map<String, UnaryOperator<ServiceProcess.Builder>> options) {
+        String deployment = "queues-" + UUID.randomUUID().toString().substring(0, 8);
+        List<QueueNode> nodes = options.entrySet().stream()
+                .map(node -> starting(
+                        node.getKey(),
+                        directory,
+                        local,
+                        "",
+                        builder -> node.getValue()
+                                .apply(KafkaCluster.shared().configure(builder, deployment, node.getKey()))))
                 .toList();
         nodes.forEach(node -> node.process.awaitReady());
+        for (QueueNode node : nodes) {
+            await().atMost(PATIENCE)
+                    .until(() -> node.process
+                                    .json("/status")
+                                    .at("/cluster/responded_nodes")
+                                    .size()
+                            == nodes.size());
+        }
         return nodes;
     }
 
-    /** Writes who they are. */
-    static void list(Path list, List<Integer> ports) {
-        WholeFile.write(
-                list,
-                "mqtt-dq.cluster.enabled = true\nmqtt-dq.cluster.peers = "
-                        + ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")));
+    /** The instances with the queue's owner first. */
+    static List<QueueNode> ownerFirst(List<QueueNode> nodes, String queue) {
+        String owner = await().atMost(PATIENCE)
+                .until(
+                        () -> JsonMapper.shared()
+                                .readTree(nodes.get(0)
+                                        .queues()
+                                        .send("GET", "/queue/" + queue, "")
+                                        .body())
+                                .path("node")
+                                .asString(""),
+                        name -> !name.isEmpty());
+        return nodes.stream()
+                .sorted(Comparator.comparing(node -> !node.name.equals(owner)))
+                .toList();
     }
 
     /** Writes other fields of {@code queues} into its configuration file. They win over those of the listener here. */

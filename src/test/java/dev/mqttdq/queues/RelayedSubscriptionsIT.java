@@ -3,8 +3,6 @@ package dev.mqttdq.queues;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
@@ -23,7 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers at an instance that does not own their queue, which was created at runtime. */
-@Tag("slow")
+@Tag("system")
+@Tag("kafka")
 class RelayedSubscriptionsIT {
 
     private static final String OF_PUMP = "$queue/commands/devices/pump/#";
@@ -37,16 +36,12 @@ class RelayedSubscriptionsIT {
         broker = EmbeddedBroker.started();
         List<QueueNode> nodes = QueueNode.cluster(
                 directory,
-                directory.resolve("peers.properties"),
                 broker.address(),
                 Map.of("relay-a", ServiceProcess.Builder::inside, "relay-b", ServiceProcess.Builder::inside));
-        List<ServerAddress> addresses = nodes.stream()
-                .map(node -> new ServerAddress("127.0.0.1", node.process().port()))
-                .toList();
-        int index = addresses.indexOf(Instances.owner("commands", addresses));
-        owner = nodes.get(index);
-        other = nodes.get(1 - index);
-        await().untilAsserted(() -> owner.queues().createRegular("commands", "devices/+/#", "\"group_levels\": 2"));
+        nodes.get(0).queues().createRegular("commands", "devices/+/#", "\"group_levels\": 2");
+        List<QueueNode> ordered = QueueNode.ownerFirst(nodes, "commands");
+        owner = ordered.get(0);
+        other = ordered.get(1);
         other.awaitListener();
     }
 

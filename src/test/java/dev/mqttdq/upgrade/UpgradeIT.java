@@ -3,6 +3,7 @@ package dev.mqttdq.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Commands;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Publisher;
@@ -11,6 +12,7 @@ import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
+import dev.mqttdq.testkit.WireClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("system")
 @RequiresPrograms({"mosquitto", "mosquitto_sub", "git"})
 class UpgradeIT {
+
+    private static final String JOBS = "queues.declare.jobs { topic_filter = \"a/#\", is_lastvalue = false }\n";
+    private static final String LISTENER =
+            "queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = [\"$queue/#\"] }] }\n";
 
     @TempDir
     Path directory;
@@ -103,13 +109,7 @@ class UpgradeIT {
                                 builders.stream()
                                         .map(peer -> "127.0.0.1:" + peer.port())
                                         .collect(Collectors.joining(",")))
-                        .config("""
-                                local.server = "%s"
-                                remotes.cloud.server = "%s"
-                                bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
-                                queues.declare.jobs { topic_filter = "a/#", is_lastvalue = false }
-                                queues.listener { port = %d, allow_anonymous = true, rules = [{ allow = true, topics = ["$queue/#"] }] }
-                                """.formatted(local.address(), remote.address(), listeners.get(nodes.size())))
+                        .config(clusterConfig(local, remote, listeners.get(nodes.size())) + JOBS)
                         .start());
             }
             awaitHealthy(nodes);
@@ -129,23 +129,79 @@ class UpgradeIT {
             int sent = publisher.acknowledgedCount();
             assertThat(cloud.awaitDistinct(sent).missing(publisher.acknowledged(), topic -> topic))
                     .isEmpty();
-            try (QueueConsumer consumer = QueueConsumer.start(listeners.get(0), "mqttv5", "$queue/jobs")) {
-                await().untilAsserted(
-                                () -> assertThat(Set.copyOf(consumer.numbers())).hasSize(sent));
+
+            List<Integer> holders = IntStream.range(0, nodes.size())
+                    .filter(i -> nodes.get(i).queues().counts("jobs").localConnected())
+                    .boxed()
+                    .toList();
+            assertThat(holders).hasSize(1);
+            ServiceProcess holder = nodes.get(holders.get(0));
+            holder.queues().await("jobs", counts -> counts.messages() >= sent);
+            for (ServiceProcess node : nodes) {
+                assertThat(node.get("/status").body())
+                        .contains("degraded", "a disk cluster does not support message queues");
             }
+            assertThat(holder.queues()
+                            .send("POST", "/queues", "{\"name\": \"new\", \"topic_filter\": \"b\"}")
+                            .body())
+                    .contains("separate instance", "Kafka");
+
+            try (WireClient worker = WireClient.mqtt5(listeners.get(holders.get(0)), "worker")) {
+                worker.subscribe("$queue/jobs");
+                assertThat(WireClient.text(worker.nextPublish())).isNotEmpty();
+            }
+            holder.queues().await("jobs", counts -> counts.subscribers() == 0 && counts.inflight() == 0);
+
+            // The changelog's step.
+            int port = Ports.free();
+            try (ServiceProcess separate = ServiceProcess.builder("separate", directory.resolve("separate"))
+                    .packaged()
+                    .config("local.server = \"" + local.address() + "\"\n" + LISTENER.formatted(port) + JOBS)
+                    .start()
+                    .awaitReady()) {
+                separate.queues().awaitConnected("jobs");
+                String file = directory.resolve("jobs.ndjson").toString();
+                assertThat(Commands.run(holder, "messages", "export", "jobs", "--output=" + file, "--remove"))
+                        .containsPattern("Removed (\\d+) of \\1 ");
+                assertThat(Commands.run(separate, "messages", "import", "jobs", file))
+                        .containsPattern("Imported (\\d+) of \\1 ");
+                try (QueueConsumer consumer = QueueConsumer.start(port, "mqttv5", "$queue/jobs")) {
+                    await().untilAsserted(() ->
+                            assertThat(Set.copyOf(consumer.numbers())).hasSize(sent));
+                }
+            }
+            for (int i = 0; i < nodes.size(); i++) {
+                ServiceProcess node = nodes.get(i);
+                builders.get(i).config(clusterConfig(local, remote, listeners.get(i)));
+                await().untilAsserted(() -> node.queues().delete("jobs"));
+            }
+            await().untilAsserted(() ->
+                    assertThat(holder.json("/status").path("status").asString()).isEqualTo("ok"));
+
+            builders.get(holders.get(0)).config(clusterConfig(local, remote, listeners.get(holders.get(0))) + JOBS);
+            await().untilAsserted(() -> assertThat(holder.get("/status").body())
+                    .contains("rejected", "queues.declare.jobs", "separate instance"));
         } finally {
             traffic.shutdownNow();
             nodes.forEach(ServiceProcess::close);
         }
     }
 
-    /** Old and new instances must understand each other's status and queue requests. */
+    private static String clusterConfig(Mosquitto local, Mosquitto remote, int listenerPort) {
+        return """
+                local.server = "%s"
+                remotes.cloud.server = "%s"
+                bridges.up { remote = cloud, filter_topic = "a/#", remote_topic = "${topic}" }
+                """.formatted(local.address(), remote.address()) + LISTENER.formatted(listenerPort);
+    }
+
+    /** Old and new instances must understand each other's status, and one of them must run the queue. */
     private static void awaitHealthy(List<ServiceProcess> nodes) {
         nodes.forEach(ServiceProcess::awaitReady);
         for (ServiceProcess node : nodes) {
             await().untilAsserted(() -> {
                 assertThat(node.json("/stats").at("/cluster/responded_nodes")).hasSize(nodes.size());
-                assertThat(node.queues().counts("jobs").localConnected()).isTrue();
+                assertThat(nodes).anyMatch(one -> one.queues().counts("jobs").localConnected());
             });
             node.status().awaitOk("up");
         }

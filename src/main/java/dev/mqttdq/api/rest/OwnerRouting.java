@@ -38,9 +38,6 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
 
     abstract CompletableFuture<Response> send(String name, Request request);
 
-    /** The owner has responded to a forwarded request without an error. */
-    void ownerSucceeded(String name, HttpServletRequest request) {}
-
     @Override
     public final boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
             throws IOException {
@@ -48,11 +45,7 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
         if (name == null || isHere(name, request)) {
             return true;
         }
-        Response peerResponse = forward(name, request, Forwarding.body(request));
-        if (peerResponse.status() < HttpStatus.BAD_REQUEST.value()) {
-            ownerSucceeded(name, request);
-        }
-        Forwarding.copy(peerResponse, response);
+        Forwarding.copy(forward(name, request, Forwarding.body(request)), response);
         return false;
     }
 

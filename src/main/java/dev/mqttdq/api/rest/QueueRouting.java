@@ -4,7 +4,6 @@ import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.QueueNode;
-import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
@@ -17,14 +16,12 @@ import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueuePage;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletResponse;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -32,10 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -49,7 +43,6 @@ import tools.jackson.databind.json.JsonMapper;
 @RestController
 public class QueueRouting extends OwnerRouting {
 
-    private static final Logger log = LoggerFactory.getLogger(QueueRouting.class);
     private static final JsonMapper JSON = JsonMapper.shared();
 
     private final Instances instances;
@@ -86,42 +79,6 @@ public class QueueRouting extends OwnerRouting {
     }
 
     @Override
-    public void afterCompletion(
-            HttpServletRequest request, HttpServletResponse response, Object handler, @Nullable Exception failure) {
-        String queue = subject(request);
-        if (queue != null
-                && response.getStatus() < HttpStatus.BAD_REQUEST.value()
-                && !Forwarding.isForwarded(request)) {
-            ownerSucceeded(queue, request);
-        }
-    }
-
-    /** Repeats a deletion at the former owners, which would otherwise still deliver those messages. */
-    @Override
-    void ownerSucceeded(String queue, HttpServletRequest request) {
-        if (appliesToFormerOwners(request)) {
-            for (CompletableFuture<Response> former :
-                    instances.sendToFormerOwners(queue, Forwarding.request(request, new byte[0]))) {
-                try {
-                    former.join();
-                } catch (CompletionException e) {
-                    log.warn(
-                            "Queue {}: cannot apply the deletion at a former owner, which may still deliver its messages: {}",
-                            queue,
-                            reason(e));
-                }
-            }
-        }
-    }
-
-    /** IDs and snapshots are offsets in the owner's store. At a former owner they would select different messages. */
-    private static boolean appliesToFormerOwners(HttpServletRequest request) {
-        boolean byOffsets = Stream.of("id", "snapshot", "cursor").anyMatch(name -> request.getParameter(name) != null);
-        return request.getMethod().equals("DELETE")
-                && !(request.getServletPath().endsWith("/messages") && byOffsets);
-    }
-
-    @Override
     @Nullable
     String subject(HttpServletRequest request) {
         String name = pathVariable(request, "name");
@@ -131,25 +88,11 @@ public class QueueRouting extends OwnerRouting {
     /** This instance's queue state. Only peers may read it. */
     @GetMapping(QueueNode.PATH)
     ResponseEntity<QueueNode> node(HttpServletRequest request) {
-        List<MessageQueueSettings> here = queues.queues().stream()
-                .map(queue -> queue.definition().settings())
-                .toList();
-        // A subscription to a former name refers to the same queue.
-        List<String> names = here.stream()
-                .flatMap(queue -> Stream.of(queue.name(), queue.renamedFrom()))
-                .filter(Objects::nonNull)
-                .toList();
         return PluginApi.json(new QueueNode(
                 node.instance(),
-                !names.isEmpty(),
-                names.stream()
-                        .filter(name -> instances.ownerOf(name) != Owner.THIS)
-                        .toList(),
+                !queues.queues().isEmpty(),
                 listener.endpoint(request.getServerName().replaceAll("[\\[\\]]", "")),
                 instances.routedQueues(),
-                instances.shareStorage()
-                        ? List.of()
-                        : here.stream().map(QueueNode::outline).toList(),
                 relays.problems()));
     }
 
@@ -174,43 +117,23 @@ public class QueueRouting extends OwnerRouting {
         return get(queue, PluginApi.ROOT + path, request);
     }
 
-    /**
-     * The queues that this instance owns. With shared storage, also those without an owner, because peers learn of a
-     * lost lease later.
-     */
+    /** The queues that this instance owns, and those without an owner, because peers learn of a lost lease later. */
     List<QueueView> own() {
-        if (instances.shareStorage()) {
-            return queues.queues();
-        }
-        return queues.queues().stream()
-                .filter(queue -> instances.ownerOf(queue.definition().name()) == Owner.THIS)
-                .toList();
+        return queues.queues();
     }
 
     @Override
     public boolean isHere(String queue, HttpServletRequest request) {
         Owner owner = instances.ownerOf(queue);
         if (owner != Owner.THIS && Forwarding.isForwarded(request)) {
-            if (instances.shareStorage()) {
-                throw moving();
-            }
-            if (appliesToFormerOwners(request) && queues.find(queue).isPresent()) {
-                return true;
-            }
-            throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE,
-                    owner == Owner.UNKNOWN
-                            ? "The queue owner cannot find its own address in mqtt-dq.cluster.peers; check the list and its node-name"
-                            : "mqtt-dq.cluster.peers differs between instances; use the same list everywhere");
+            throw moving();
         }
         return owner == Owner.THIS;
     }
 
     /** The owner's description of a queue that was just created here; empty if it has no other owner. */
     Optional<JsonNode> describeElsewhere(String queue, HttpServletRequest request) {
-        return instances.shareStorage() && instances.ownerOf(queue) == Owner.ANOTHER
-                ? Optional.of(describe(queue, request))
-                : Optional.empty();
+        return instances.ownerOf(queue) == Owner.ANOTHER ? Optional.of(describe(queue, request)) : Optional.empty();
     }
 
     private JsonNode describe(String queue, HttpServletRequest request) {
@@ -218,7 +141,7 @@ public class QueueRouting extends OwnerRouting {
     }
 
     boolean hasOwner(String queue) {
-        return instances.ownerOf(queue) != Owner.UNKNOWN;
+        return instances.shareStorage() && instances.ownerOf(queue) != Owner.UNKNOWN;
     }
 
     /** The responses of all peers by address; empty for a request that a peer forwarded. */

@@ -5,11 +5,9 @@ import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.MessageQueues;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.store.catalog.MessageClock;
 import java.util.List;
 import org.springframework.http.ResponseEntity;
-import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -40,12 +38,10 @@ class QueueTransferController {
         return ResponseEntity.noContent().build();
     }
 
-    @PostMapping(QueueNode.DEAD_LETTERS + "/{destination}")
+    @PostMapping(QueueNode.DEAD_LETTERS)
     ResponseEntity<List<Boolean>> deadLetters(
-            @RequestParam String name,
-            @PathVariable Destination destination,
-            @RequestParam long now,
-            @RequestBody List<DeadLetter> letters) {
+            @RequestParam String name, @RequestParam long now, @RequestBody List<DeadLetter> letters) {
+
         long shift = clock.millis() - now;
         List<DeadLetter> local = letters.stream()
                 .map(letter -> new DeadLetter(
@@ -55,7 +51,7 @@ class QueueTransferController {
                         letter.detail(),
                         letter.givenUpAtMillis() + shift))
                 .toList();
-        return PluginApi.json(queues.putDeadLetters(name, destination, local));
+        return PluginApi.json(queues.putDeadLetters(name, local));
     }
 
     private static ApplicationMessage shifted(ApplicationMessage message, long millis) {

@@ -18,7 +18,6 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.placement.Instances.Response;
-import dev.mqttdq.queues.registry.PortableSettings;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
@@ -27,7 +26,6 @@ import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.GroupQuery;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,7 +33,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -137,28 +134,22 @@ class QueuesController {
         requireEnabled();
         List<String> warnings = new ArrayList<>(ignoreEmqxFields(body));
         EmqxQueueFields.resolveLimitAliases(body, Map.of());
-        // A peer has already validated the request, and an auto-created queue may have a name that the API rejects.
-        boolean fromPeer = Forwarding.isForwarded(request);
-        MessageQueueSettings settings = fromPeer
-                ? MessageQueueReader.stored(body)
-                : MessageQueueReader.created(body, configured().queues());
+        MessageQueueSettings settings =
+                MessageQueueReader.created(body, configured().queues());
         request.setAttribute(AuditLog.WHAT, settings.name());
-        if (!fromPeer) {
-            warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
-        }
+        warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
         queues.settingsOf(settings.name())
                 .filter(renamed -> !renamed.name().equals(settings.name()))
                 .ifPresent(renamed -> warnings.add(
                         "subscriptions and ACL rules with $queue/%s now mean this queue, and no longer %s, which had that name"
                                 .formatted(settings.name(), renamed.name())));
         String former = settings.renamedFrom();
-        if (!fromPeer && former != null && routing.exists(former, request)) {
+        if (former != null && routing.exists(former, request)) {
             throw new QueueRefusedException(
                     Kind.BAD_REQUEST, "renamed_from: message queue '%s' exists; rename it instead".formatted(former));
         }
         if (!routing.isHere(settings.name(), request)) {
-            Response peerResponse =
-                    routing.forward(settings.name(), request, JSON.writeValueAsBytes(PortableSettings.of(settings)));
+            Response peerResponse = routing.forward(settings.name(), request, JSON.writeValueAsBytes(body));
             Map<String, Object> response = JSON.readerForMapOf(Object.class).readValue(peerResponse.body());
             return PluginApi.json(HttpStatus.valueOf(peerResponse.status()), withWarnings(response, warnings));
         }
@@ -348,7 +339,6 @@ class QueuesController {
         return PluginApi.json(tree);
     }
 
-    /** Applies to all instances, because each uses the options for the queues that it owns. */
     @PutMapping({CONFIG, CONFIG_TOO})
     ResponseEntity<Void> replaceOptions(HttpServletRequest request) throws IOException {
         Map<String, Object> body = body(request);
@@ -360,25 +350,7 @@ class QueuesController {
         warnings.addAll(logged(MessageQueueReader.warnings(body)));
         warnings.addAll(logged(
                 LikelyMistakes.ofTemplate(options.autoCreate(), configured().queues())));
-        if (configured().engine().isShared()) {
-            return noContent(warnings);
-        }
-        List<String> failed = new ArrayList<>();
-        routing.ofOthers(request, JSON.writeValueAsBytes(body)).forEach((peer, asked) -> {
-            try {
-                Response peerResponse = asked.join();
-                if (peerResponse.status() != HttpStatus.NO_CONTENT.value()) {
-                    failed.add(peer + " responded with " + new String(peerResponse.body(), StandardCharsets.UTF_8));
-                }
-            } catch (CompletionException e) {
-                failed.add(OwnerRouting.reason(e));
-            }
-        });
-        if (!failed.isEmpty()) {
-            throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE,
-                    "Applied on this instance but not on all peers; repeat the request: " + String.join("; ", failed));
-        }
+
         return noContent(warnings);
     }
 
@@ -473,8 +445,7 @@ class QueuesController {
         if (!formerNames.isEmpty()) {
             tree.put(FORMER_NAMES, formerNames);
         }
-        if (configuration.cluster().enabled()
-                || (configuration.engine().isShared() && routing.hasOwner(settings.name()))) {
+        if (routing.hasOwner(settings.name())) {
             tree.put("node", configuration.nodeName());
         }
         if (queue.paused()) {

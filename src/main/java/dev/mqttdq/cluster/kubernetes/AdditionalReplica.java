@@ -41,7 +41,7 @@ final class AdditionalReplica extends Replica {
     private final ScaleDown scaleDown;
     private final ShutdownDrain drain;
     private final ListenerSources listener;
-    /** Keeps the last count of a queue that has moved: its dead letters stay on this volume. */
+    /** Keeps the last count of a unit that has stopped: its dead letters stay on this volume. */
     private final Map<String, Long> deadLetters = new HashMap<>();
 
     private String standbyReason = "";

@@ -1,7 +1,6 @@
 package dev.mqttdq.cluster.kubernetes;
 
 import dev.mqttdq.lifecycle.DrainReport;
-import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
 import java.time.Duration;
@@ -23,20 +22,15 @@ final class ShutdownDrain {
 
     private final Membership membership;
     private final ScaleDown scaleDown;
-    private final BacklogTransfer transfer;
+
     private final Duration timeout;
     private final LongSupplier nanoTime;
 
     /** @param timeout zero disables the drain */
-    ShutdownDrain(
-            Membership membership,
-            ScaleDown scaleDown,
-            BacklogTransfer transfer,
-            Duration timeout,
-            LongSupplier nanoTime) {
+    ShutdownDrain(Membership membership, ScaleDown scaleDown, Duration timeout, LongSupplier nanoTime) {
         this.membership = membership;
         this.scaleDown = scaleDown;
-        this.transfer = transfer;
+
         this.timeout = timeout;
         this.nanoTime = nanoTime;
     }
@@ -61,23 +55,10 @@ final class ShutdownDrain {
             if (report.state() != State.DRAINING && recorded.getAsBoolean()) {
                 return;
             }
-            if (report.state() != State.DRAINING || !transferQueues(report)) {
-                new CompletableFuture<Boolean>()
-                        .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-                        .join();
-            }
+            new CompletableFuture<Boolean>()
+                    .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         }
         log.warn("The first replica did not record the drain result and may report this pod as undrained");
-    }
-
-    private boolean transferQueues(DrainReport report) {
-        boolean progress = false;
-        for (Progress queue : report.queues()) {
-            // The session ends only after the new owner has subscribed.
-            if (queue.sessionEnded() && queue.remaining() > 0) {
-                progress |= transfer.moveBatch(queue.name());
-            }
-        }
-        return progress;
     }
 }

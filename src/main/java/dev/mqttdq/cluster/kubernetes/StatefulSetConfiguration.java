@@ -8,8 +8,6 @@ import dev.mqttdq.config.source.ServiceProperties;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.ScaleDown;
-import dev.mqttdq.queues.MessageQueues;
-import dev.mqttdq.queues.placement.Instances;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -47,18 +45,9 @@ class StatefulSetConfiguration {
 
     @Bean
     ShutdownDrain shutdownDrain(
-            Membership membership,
-            ScaleDown scaleDown,
-            MessageQueues queues,
-            Instances instances,
-            ServiceProperties properties,
-            LongSupplier nanoTime) {
-        return new ShutdownDrain(
-                membership,
-                scaleDown,
-                new BacklogTransfer(queues, instances, nanoTime),
-                properties.kubernetes().drainTimeout(),
-                nanoTime);
+            Membership membership, ScaleDown scaleDown, ServiceProperties properties, LongSupplier nanoTime) {
+
+        return new ShutdownDrain(membership, scaleDown, properties.kubernetes().drainTimeout(), nanoTime);
     }
 
     @Bean

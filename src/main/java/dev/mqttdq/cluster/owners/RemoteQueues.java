@@ -12,7 +12,6 @@ import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.Instances.Destination;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -204,8 +203,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<List<Boolean>> putDeadLetters(
-            String queue, Destination destination, List<DeadLetter> letters) {
+    public CompletableFuture<List<Boolean>> putDeadLetters(String queue, List<DeadLetter> letters) {
         List<DeadLetter> corrected = letters.stream()
                 .map(letter -> new DeadLetter(
                         letter.correctedMessage(messageClock),
@@ -214,7 +212,7 @@ public abstract class RemoteQueues implements Instances, AutoCloseable {
                         letter.detail(),
                         AgeClock.corrected(messageClock, letter.givenUpAtMillis())))
                 .toList();
-        return post(queue, QueueNode.DEAD_LETTERS + "/" + destination, corrected)
+        return post(queue, QueueNode.DEAD_LETTERS, corrected)
                 .thenApply(body -> List.of(JSON.readValue(body, Boolean[].class)));
     }
 

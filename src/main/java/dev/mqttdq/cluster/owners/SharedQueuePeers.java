@@ -7,7 +7,6 @@ import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
-import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.queues.placement.Instances.Owner;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -64,7 +63,7 @@ public final class SharedQueuePeers extends RemoteQueues {
     @Override
     void poll() {
         pollWithin(POLL_INTERVAL);
-        List<Member> peers = haveQueues() || relaysToBridges ? ownership.peers() : List.of();
+        List<Member> peers = !registry.all().isEmpty() || relaysToBridges ? ownership.peers() : List.of();
         if (endpoints.keySet().retainAll(peers)) {
             notifyListeners();
         }
@@ -101,11 +100,6 @@ public final class SharedQueuePeers extends RemoteQueues {
             return Owner.UNKNOWN;
         }
         return ownership.isLocal(unit) ? Owner.THIS : Owner.ANOTHER;
-    }
-
-    @Override
-    public boolean haveOwners() {
-        return true;
     }
 
     @Override
@@ -149,16 +143,10 @@ public final class SharedQueuePeers extends RemoteQueues {
     }
 
     @Override
-    public boolean haveQueues() {
-        return !registry.all().isEmpty();
-    }
-
-    /** The queue is in the shared registry already, so this only waits until it misses no message. */
-    @Override
-    public CompletableFuture<Boolean> createIfMissing(MessageQueueSettings queue) {
+    public CompletableFuture<Boolean> awaitSubscribed(String queue) {
         CompletableFuture<Boolean> subscribed = new CompletableFuture<Boolean>()
                 .completeOnTimeout(false, SUBSCRIBE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        pollUntilSubscribed(queue.name(), subscribed);
+        pollUntilSubscribed(queue, subscribed);
         return subscribed;
     }
 
@@ -224,11 +212,5 @@ public final class SharedQueuePeers extends RemoteQueues {
     @Override
     Stream<ServerAddress> otherPeers() {
         return ownership.peers().stream().map(Member::address);
-    }
-
-    /** A former owner keeps nothing. */
-    @Override
-    public List<CompletableFuture<Response>> sendToFormerOwners(String queue, Request request) {
-        return List.of();
     }
 }

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -21,7 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class PeerRequests {
 
     private final Supplier<ClusterSettings> settings;
-    private final Supplier<CompletableFuture<List<ServerAddress>>> discovered;
+
     private final PeerClient client;
 
     /** @param bodies of the successful responses, which can include this instance's own */
@@ -30,13 +29,9 @@ public final class PeerRequests {
         public static final Responses NONE = new Responses(List.of(), List.of());
     }
 
-    /** @param discovered finds the instances if the settings list none */
-    public PeerRequests(
-            Supplier<ClusterSettings> settings,
-            Supplier<CompletableFuture<List<ServerAddress>>> discovered,
-            PeerClient client) {
+    public PeerRequests(Supplier<ClusterSettings> settings, PeerClient client) {
         this.settings = settings;
-        this.discovered = discovered;
+
         this.client = client;
     }
 
@@ -47,20 +42,13 @@ public final class PeerRequests {
             return Responses.NONE;
         }
         Duration timeout = cluster.timeout();
-        List<ServerAddress> peers;
-        try {
-            peers = cluster.peers().isEmpty()
-                    ? discovered
-                            .get()
-                            .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                            .join()
-                    : cluster.peers();
-        } catch (CompletionException e) {
-            return new Responses(List.of(), List.of(new FailedNode("discovery", PeerException.reason(e, timeout))));
+        if (cluster.peers().isEmpty()) {
+            return new Responses(List.of(), List.of(PeerViews.UNLISTED));
         }
         Map<ServerAddress, CompletableFuture<JsonNode>> pending = new LinkedHashMap<>();
-        peers.forEach(peer -> pending.computeIfAbsent(
-                peer, address -> client.pass(address, request, timeout).thenApply(PeerRequests::body)));
+        cluster.peers()
+                .forEach(peer -> pending.computeIfAbsent(
+                        peer, address -> client.pass(address, request, timeout).thenApply(PeerRequests::body)));
         List<JsonNode> bodies = new ArrayList<>();
         List<FailedNode> failed = new ArrayList<>();
         pending.forEach((peer, response) -> {

@@ -13,8 +13,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerViews implements ClusterViews {
 
+    /** Stands for the unknown instances of a cluster without a peer list. */
+    static final FailedNode UNLISTED =
+            new FailedNode("mqtt-dq.cluster.peers", "is empty; list the host:port of every instance");
+
     private final LocalNode self;
     private final Supplier<ClusterSettings> settings;
-    private final DiscoveredPeers discovered;
+
     private final PeerClient client;
-    private final LongSupplier nanoTime;
+
     /** The node name that each address last reported. */
     private final Map<ServerAddress, String> names = new ConcurrentHashMap<>();
 
@@ -37,17 +39,11 @@ public final class PeerViews implements ClusterViews {
     /**
      * @param settings supplies the active settings
      */
-    public PeerViews(
-            LocalNode self,
-            Supplier<ClusterSettings> settings,
-            DiscoveredPeers discovered,
-            PeerClient client,
-            LongSupplier nanoTime) {
+    public PeerViews(LocalNode self, Supplier<ClusterSettings> settings, PeerClient client) {
         this.self = self;
         this.settings = settings;
-        this.discovered = discovered;
+
         this.client = client;
-        this.nanoTime = nanoTime;
     }
 
     @Override
@@ -72,18 +68,10 @@ public final class PeerViews implements ClusterViews {
         Duration timeout = cluster.timeout();
         // Slightly shorter, so that this instance can still respond in time.
         Duration peerTimeout = timeout.minus(timeout.dividedBy(20));
-        if (!cluster.peers().isEmpty()) {
-            return ask(cluster.peers(), peerTimeout, timeout);
+        if (cluster.peers().isEmpty()) {
+            return CompletableFuture.completedFuture(new ClusterView(List.of(self.view()), List.of(UNLISTED), timeout));
         }
-        long begun = nanoTime.getAsLong();
-        return discovered
-                .addresses()
-                .orTimeout(peerTimeout.toNanos(), TimeUnit.NANOSECONDS)
-                .thenCompose(found -> ask(found, peerTimeout.minusNanos(nanoTime.getAsLong() - begun), timeout))
-                .exceptionally(failure -> new ClusterView(
-                        List.of(self.view()),
-                        List.of(new FailedNode(discovered.service(), PeerException.reason(failure, peerTimeout))),
-                        timeout));
+        return ask(cluster.peers(), peerTimeout, timeout);
     }
 
     private CompletableFuture<ClusterView> ask(List<ServerAddress> peers, Duration limit, Duration timeout) {

@@ -12,9 +12,8 @@ import org.springframework.boot.context.properties.bind.Name;
  * Cluster mode: several instances share the messages.
  *
  * @param enabled Whether this instance is part of a cluster and uses shared subscriptions.
- * @param peers REST API address ({@code host:port}) of every instance, including this one. The list determines queue
- *     owners and must be identical on all instances. If empty, Spring Cloud's discovery client looks up the service
- *     {@code spring.application.name}.
+ * @param peers REST API address ({@code host:port}) of every instance, including this one. It must be the same on all
+ *     instances.
  * @param secret Shared secret that authenticates peers. It grants access to status and message queues. A cluster
  *     requires it.
  * @param timeout Timeout for responses from peers, in milliseconds.

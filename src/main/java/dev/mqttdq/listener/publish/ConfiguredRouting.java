@@ -197,8 +197,7 @@ public final class ConfiguredRouting implements Routing {
         return table().selections.keySet().stream()
                 .filter(destination -> destination.kind() == Destination.Kind.BRIDGE
                         ? sources.isDraining(destination.name())
-                        : !instances.haveOwners()
-                                && sources.isDraining(ListenerSources.nameOfQueue(destination.name())))
+                        : sources.isDraining(ListenerSources.nameOfQueue(destination.name())))
                 .toList();
     }
 

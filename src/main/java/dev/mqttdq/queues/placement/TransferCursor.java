@@ -3,7 +3,6 @@ package dev.mqttdq.queues.placement;
 import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Place;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -11,33 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a store in batches for a transfer to another instance. A message is deleted only after the receiver has stored
- * it. One that is skipped or rejected stays, and does not block later ones. Not thread-safe.
+ * it. One that is rejected stays, and does not block later ones. Not thread-safe.
  */
 public final class TransferCursor {
 
     private static final int MAX_BATCH_MESSAGES = 500;
 
-    private final long maxBatchBytes;
     private @Nullable Place next;
-
-    /** @param maxBatchBytes a larger message is skipped */
-    public TransferCursor(long maxBatchBytes) {
-        this.maxBatchBytes = maxBatchBytes;
-    }
 
     /** Returns the same batch until it is settled. */
     public List<Found> nextBatch(StoredMessages store) {
-        List<Found> batch = new ArrayList<>();
-        long bytes = 0;
-        for (Found found : store.find(message -> message.weight() <= maxBatchBytes, MAX_BATCH_MESSAGES, next)
-                .found()) {
-            bytes += found.stored().message().weight();
-            if (bytes > maxBatchBytes) {
-                break;
-            }
-            batch.add(found);
-        }
-        return batch;
+        return store.find(message -> true, MAX_BATCH_MESSAGES, next).found();
     }
 
     /** @param accepted whether the receiver stored the message at an index of the batch */

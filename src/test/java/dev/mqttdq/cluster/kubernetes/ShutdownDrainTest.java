@@ -20,7 +20,7 @@ class ShutdownDrainTest {
             return Membership.Outlook.leaves("scaled down");
         };
         try (ScaleDown scaleDown = new ScaleDown(List.of(), nanos::get)) {
-            new ShutdownDrain(slow, scaleDown, null, Duration.ofSeconds(5), nanos::get).runIfLeaving(() -> {
+            new ShutdownDrain(slow, scaleDown, Duration.ofSeconds(5), nanos::get).runIfLeaving(() -> {
                 nanos.addAndGet(Duration.ofSeconds(5).toNanos());
                 polls.incrementAndGet();
                 return false;

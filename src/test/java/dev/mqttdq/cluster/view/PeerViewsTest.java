@@ -15,18 +15,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.cloud.client.DefaultServiceInstance;
-import org.springframework.cloud.client.ServiceInstance;
-import org.springframework.cloud.client.discovery.DiscoveryClient;
 
 class PeerViewsTest {
 
@@ -43,16 +37,14 @@ class PeerViewsTest {
             Duration.ofSeconds(5));
     private final PeerClient client = new PeerClient(new PeerAccess(() -> new Secret("correct-horse"), null, ""));
     private final AtomicReference<ClusterSettings> settings = new AtomicReference<>();
-    private final AtomicReference<@Nullable DiscoveryClient> discovery = new AtomicReference<>();
-    private final DiscoveredPeers discovered = new DiscoveredPeers(discovery::get, "mqtt-dq");
-    private final PeerViews views = new PeerViews(self, settings::get, discovered, client, System::nanoTime);
+
+    private final PeerViews views = new PeerViews(self, settings::get, client);
     private final List<HttpPeer> peers = new ArrayList<>();
 
     @AfterEach
     void close() {
         peers.forEach(HttpPeer::close);
         client.close();
-        discovered.close();
     }
 
     @Test
@@ -329,58 +321,10 @@ class PeerViewsTest {
     }
 
     @Test
-    void discoversInstancesIfNoneAreListed() {
-        HttpPeer b = peer(HttpPeer.answering(view("node-b", "b", 5)));
+    void isIncompleteIfNoInstancesAreListed() {
         listedAt(PATIENT);
-        discovery.set(new FakeDiscovery(() -> List.of(new DefaultServiceInstance(
-                "b-1", "mqtt-dq", b.address().host(), b.address().port(), false))));
 
-        ClusterView view = views.current();
-
-        assertThat(view.complete()).isTrue();
-        assertThat(view.responded()).extracting(NodeView::node).containsExactly("node-a", "node-b");
-    }
-
-    @Test
-    void isIncompleteIfDiscoveryFails() {
-        listedAt(PATIENT);
-        discovery.set(new FakeDiscovery(() -> {
-            throw new IllegalStateException("endpoints is forbidden");
-        }));
-
-        assertFailed("mqtt-dq", "the discovery client failed: endpoints is forbidden");
-    }
-
-    @Test
-    void isIncompleteIfNoInstancesAreKnown() {
-        listedAt(PATIENT);
-        String reason = "the discovery client found no instance of this service, and mqtt-dq.cluster.peers is empty";
-        assertFailed("mqtt-dq", reason);
-
-        discovery.set(new FakeDiscovery(List::of));
-        assertFailed("mqtt-dq", reason);
-    }
-
-    @Test
-    void neitherBlocksOnDiscoveryNorRunsItConcurrently() {
-        CountDownLatch done = new CountDownLatch(1);
-        FakeDiscovery hanging = new FakeDiscovery(() -> {
-            try {
-                done.await();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-            return List.of();
-        });
-        listedAt(SHORT);
-        discovery.set(hanging);
-
-        assertFailed("mqtt-dq", "timed out after 285 ms");
-        assertFailed("mqtt-dq", "timed out after 285 ms");
-        CompletableFuture<?> answer = discovered.addresses();
-        done.countDown();
-        assertThat(answer).failsWithin(PATIENT);
-        assertThat(hanging.asked).isEqualTo(1);
+        assertFailed("mqtt-dq.cluster.peers", "is empty; list the host:port of every instance");
     }
 
     private void assertAnswerFails(HttpPeer peer, String reason) {
@@ -416,32 +360,5 @@ class PeerViewsTest {
                 List.of(healthy("a")
                         .counters(published, published, published, 0)
                         .build())));
-    }
-
-    private static final class FakeDiscovery implements DiscoveryClient {
-
-        private final Supplier<List<ServiceInstance>> instances;
-        private volatile int asked;
-
-        FakeDiscovery(Supplier<List<ServiceInstance>> instances) {
-            this.instances = instances;
-        }
-
-        @Override
-        public String description() {
-            return "fake";
-        }
-
-        @Override
-        @SuppressWarnings("NonAtomicVolatileUpdate") // asked by one thread
-        public List<ServiceInstance> getInstances(String service) {
-            asked++;
-            return service.equals("mqtt-dq") ? instances.get() : List.of();
-        }
-
-        @Override
-        public List<String> getServices() {
-            return List.of("mqtt-dq");
-        }
     }
 }

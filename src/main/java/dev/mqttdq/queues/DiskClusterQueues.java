@@ -1,0 +1,67 @@
+package dev.mqttdq.queues;
+
+import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.RuntimeWarnings;
+import dev.mqttdq.queues.registry.QueueRegistry;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * A disk cluster has no message queues: each instance would store a share that only its own consumers can receive. An
+ * instance still runs the queues that it holds, so that their messages can be consumed or exported. Thread-safe.
+ */
+final class DiskClusterQueues implements RuntimeWarnings {
+
+    static final String REFUSAL =
+            "a disk cluster does not support message queues; run them on a separate instance, or use the Kafka engine";
+
+    private static final int MAX_NAMES = 10;
+
+    private final Supplier<Configuration> configurations;
+    private final QueueRegistry registry;
+
+    DiskClusterQueues(Supplier<Configuration> configurations, QueueRegistry registry) {
+        this.configurations = configurations;
+        this.registry = registry;
+    }
+
+    static boolean isDiskCluster(Configuration configuration) {
+        return configuration.cluster().enabled() && !configuration.engine().isShared();
+    }
+
+    /** One for each queue that an edit would add to a disk cluster. */
+    static List<Problem> refusals(Configuration candidate, QueueRegistry registry) {
+        if (!isDiskCluster(candidate)) {
+            return List.of();
+        }
+        return candidate.queues().declared().values().stream()
+                .filter(queue -> registry.find(queue.name()).isEmpty())
+                .filter(queue -> Optional.ofNullable(queue.renamedFrom())
+                        .flatMap(registry::find)
+                        .isEmpty())
+                .map(queue -> new Problem("queues.declare." + queue.name(), null, REFUSAL))
+                .toList();
+    }
+
+    @Override
+    public List<String> warnings() {
+        Set<String> names = registry.byName().keySet();
+        if (names.isEmpty() || !isDiskCluster(configurations.get())) {
+            return List.of();
+        }
+        String listed = names.stream().limit(MAX_NAMES).collect(Collectors.joining(", "))
+                + (names.size() > MAX_NAMES ? ", …" : "");
+        return List.of(
+                "Queues " + listed + ": " + REFUSAL
+                        + ". Move their messages with 'messages export --remove' and 'messages import', and delete the queues at each instance");
+    }
+
+    @Override
+    public boolean degradesStatus() {
+        return !warnings().isEmpty();
+    }
+}
