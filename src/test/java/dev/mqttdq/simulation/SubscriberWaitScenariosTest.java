@@ -324,16 +324,17 @@ class SubscriberWaitScenariosTest {
         assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(3);
     }
 
-    @Test
-    void aSparkplugDeathNeverFollowsTheNextBirth() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aSparkplugDeathNeverFollowsTheNextBirth(int qosOfBirth) {
         String death = "spBv1.0/plant/NDEATH/edge";
-        // The first probe is due before a ping has confirmed the birth.
+        // The first probe is due before the birth is settled.
         site.uplink = new Link(site.scheduler, site.cloud, Duration.ofMillis(1_500));
         deliverAndLoseTheRemote(PLAIN + "bridges.up.filter_topic = \"#\"", death);
         // The host returns just after the death, which only QoS 1 can report.
         subscribed = topic -> unheardPackets > 0;
         site.local.publish(death, "death");
-        site.local.model.route(Publication.of("spBv1.0/plant/NBIRTH/edge", "birth", 0, false), null);
+        site.local.model.route(Publication.of("spBv1.0/plant/NBIRTH/edge", "birth", qosOfBirth, false), null);
 
         returnFor(60);
 
