@@ -236,6 +236,7 @@ const scenarios = {
     await patch({bridges: {aside: {enable: false}}});
     await open('');
     await page.locator('.orphans li', {hasText: /aside-disabled.*1,250 messages/s}).getByRole('button', {name: 'Recover …'}).click();
+    assert.doesNotMatch(await page.locator('#main').innerText(), /purged|Dropped\s+1,250/);
     await look('recover');
     await button('Recover').click();
     await until(async () => await backlog(ofBridge('aside')) === 1_250);

@@ -85,7 +85,7 @@ async function makesTheFirstBridge() {
 async function refusesAtTheField() {
   await item('to-cloud').click();
   await field('bridges.to-cloud.filter_topic').waitFor();
-  assert.equal(await page.locator('.field:visible').count(), 6);
+  assert.equal(await page.locator('.field:visible').count(), 7);
   assert.equal(await page.getByText('Other settings').count(), 0);
   await look('bridge');
   await unfold('Throughput and retries');
