@@ -83,8 +83,8 @@ class AutomaticLimitsIT {
 
             occupy(free());
             await().until(() -> free() >= VOLUME / 20);
-            // A twentieth is 168 pictures, and the last segment may have up to 105.
-            kept = awaitQueued(service, kept - 280, kept - 150);
+            // A twentieth is 168 pictures, and a segment up to 105. The oldest segments are partly dropped already.
+            kept = awaitQueued(service, kept - 280, kept - 1);
             service.kill();
         }
         try (ServiceProcess service = builder.start().awaitReady()) {
