@@ -48,7 +48,9 @@ import java.util.stream.IntStream;
 public final class QueueLayout {
 
     private static final String FILE = "layout.properties";
-    private static final int VERSION = 1;
+    /** Version 2 adds {@code recovered_below}, and is written only with it. */
+    private static final int VERSION = 2;
+
     private static final String PRESENT = "\\d{1,9}";
     private static final String SURPLUS = "surplus-\\d{1,9}-\\d{1,9}";
     /** Marks a current generation that has each Sparkplug edge node in one partition. Earlier releases ignore it. */
@@ -385,6 +387,7 @@ public final class QueueLayout {
     }
 
     private void write(Properties layout) {
-        new VersionedProperties(VERSION, layout).write(new DiskCatalog(directory, disk), FILE);
+        int version = layout.containsKey(RECOVERED_BELOW) ? VERSION : 1;
+        new VersionedProperties(version, layout).write(new DiskCatalog(directory, disk), FILE);
     }
 }
