@@ -374,7 +374,10 @@ final class Ledger {
     void settledByReceiver(Message message) {
         trace.add("the receiver settled " + message);
         recordSettlement(message);
-        if (message.deliveries == 0) {
+        if (message.deliveries == 0 && message.excuse == null && isTooOld(message, routes.apply(message.route))) {
+            // The sender has passed the rest of its queue.max_age on as an expiry.
+            dropped(message, Event.TOO_OLD);
+        } else if (message.deliveries == 0) {
             require(
                     message.excuse != null,
                     "the receiver settled %s, but neither delivered nor dead-lettered it",

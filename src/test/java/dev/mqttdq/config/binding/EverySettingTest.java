@@ -186,7 +186,7 @@ class EverySettingTest {
     void aPlaceholderThatStaysIsNamed() {
         Predicate<Place> standsAlone = place -> !place.key.matches(
                 ".*\\.(source|remote|state_remote|at|certfile|keyfile|auth_data_file|auth_method|site|password_file|password|batch.topic)"
-                        + "|local.clientid|defaults");
+                        + "|local.clientid|defaults|.*topic_interval_by");
 
         assertThat(places(standsAlone))
                 .allSatisfy(place -> assertThat(place.findings("${CLOUD_X}"))
