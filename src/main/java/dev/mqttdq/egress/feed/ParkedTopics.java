@@ -313,10 +313,12 @@ final class ParkedTopics {
         queue.recall(from);
     }
 
-    /** Forgets all messages and ignores pending reads and timers. */
+    /** Forgets all messages and ignores pending reads. */
     void clear() {
         generation++;
         ready.clear();
+        // The timer of a wait for a subscriber would otherwise keep its topic in memory.
+        parked.values().forEach(Parked::cancelTimer);
         parked.clear();
         due.clear();
         awaitingSlot.clear();
@@ -405,8 +407,14 @@ final class ParkedTopics {
 
         void endDelay() {
             if (timer != null) {
-                timer.cancel(false);
+                cancelTimer();
                 wakeUp();
+            }
+        }
+
+        void cancelTimer() {
+            if (timer != null) {
+                timer.cancel(false);
             }
         }
 
