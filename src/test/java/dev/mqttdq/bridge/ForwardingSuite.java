@@ -37,6 +37,7 @@ abstract class ForwardingSuite {
               v3 { remote = first, proto_ver = v3, filter_topic = "v3/#", remote_topic = "fwd/${topic}" }
               v4 { remote = first, proto_ver = v4, filter_topic = "v4/#", remote_topic = "fwd/${topic}" }
               v5 { remote = first, proto_ver = v5, filter_topic = "v5/#", remote_topic = "fwd/${topic}" }
+              v5.subscriber_wait_s = 0   # the default sends some QoS 0 messages with QoS 1
               wide { remote = first, filter_topic = "shared/#", remote_topic = "wide/${topic}" }
               narrow { remote = second, filter_topic = "shared/+/x", remote_topic = "narrow/${topic}" }
               ordered {

@@ -79,7 +79,10 @@ class MosquittoImportIT {
                     .until(() -> count(cloud, "Sending SUBACK to ") >= 4);
             List<List<String>> expected = traffic(site, cloud, List.of());
 
-            try (InProcessService service = InProcessService.start(directory, imported(ourSite, ourCloud))) {
+            // The wait for subscribers sends some QoS 0 messages with QoS 1, which is a listed difference.
+            String withoutWait = imported(ourSite, ourCloud)
+                    + "\nbridges { cloud-out.subscriber_wait_s = 0, cloud-out-2.subscriber_wait_s = 0 }";
+            try (InProcessService service = InProcessService.start(directory, withoutWait)) {
                 List<String> bridges = List.of("cloud-out", "cloud-out-2", "cloud-in", "cloud-in-2", "cloud-in-3");
                 bridges.forEach(service.status()::awaitOk);
                 assertThat(count(ourCloud, "New client connected ")).isLessThanOrEqualTo(5);
