@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -284,14 +285,17 @@ final class Ledger {
         ordering.mayBeLate(message, "its subscriber appeared while later messages were in flight");
     }
 
-    /** Whether a publish to this topic has found no subscriber since then. */
-    boolean lackedSubscriber(String topic, long sinceNanos) {
-        return noSubscriberAt.getOrDefault(topic, Long.MIN_VALUE) >= sinceNanos;
+    /** Whether a publish to one of these topics has found no subscriber since then. */
+    boolean lackedSubscriber(Predicate<String> topics, long sinceNanos) {
+        return noSubscriberAt.entrySet().stream()
+                .anyMatch(missed -> topics.test(missed.getKey()) && missed.getValue() >= sinceNanos);
     }
 
-    /** Whether the topic has ever lacked a subscriber, and its publisher is connected now. */
-    boolean isWaitingPublisherConnected(String topic) {
-        return waitingPublishers.getOrDefault(topic, () -> false).getAsBoolean();
+    /** Whether one of these topics has ever lacked a subscriber, and its publisher is connected now. */
+    boolean isWaitingPublisherConnected(Predicate<String> topics) {
+        return waitingPublishers.entrySet().stream()
+                .anyMatch(publisher ->
+                        topics.test(publisher.getKey()) && publisher.getValue().getAsBoolean());
     }
 
     void rejectionStillInTransit(Message message) {

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * The phase in which one or two faults stay, beside steady traffic well below the link's capacity. What they do not
@@ -137,7 +138,7 @@ final class Liveness {
                 .toNanos();
         boolean stuck = false;
         for (Message message : waiting) {
-            if (message.route.equals(route) && ledger.isWaitingPublisherConnected(message.topic)) {
+            if (message.route.equals(route) && ledger.isWaitingPublisherConnected(waitingWith(message))) {
                 subscriberWaits.merge(message, 1, Integer::sum);
             }
             if (message.route.equals(route)
@@ -163,9 +164,16 @@ final class Liveness {
         }
     }
 
+    /** The topics whose wait for a subscriber holds up this message. A single partition waits as a whole. */
+    private Predicate<String> waitingWith(Message message) {
+        BridgeSettings bridge = world.scenario.bridge(message.route);
+        boolean isSingle = bridge != null && bridge.bufferPoolSize() == 1;
+        return isSingle ? topic -> topic.startsWith(message.route + "/") : message.topic::equals;
+    }
+
     /** The wait counts connected time, so short connections prolong it. The topic must still be retried. */
     private boolean waitsForSubscriber(Message message, long sinceNanos) {
-        if (!ledger.lackedSubscriber(message.topic, sinceNanos)) {
+        if (!ledger.lackedSubscriber(waitingWith(message), sinceNanos)) {
             return false;
         }
         Duration wait = subscriberWait(world.scenario.bridge(message.route));
