@@ -32,10 +32,8 @@ class AfterAnOutageIT {
 
     private static final IntFunction<String> SENSORS = number -> "plant/" + number % 10;
 
-    private final Mosquitto local =
-            Mosquitto.builder().build();
-    private final Mosquitto remote =
-            Mosquitto.builder().build();
+    private final Mosquitto local = Mosquitto.builder().build();
+    private final Mosquitto remote = Mosquitto.builder().build();
 
     @TempDir
     private Path data;

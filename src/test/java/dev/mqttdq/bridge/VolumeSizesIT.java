@@ -145,7 +145,8 @@ class VolumeSizesIT {
 
     private ServiceProcess.Builder builder(String more) {
         return ServiceProcess.builder("volume-sizes", directory.resolve("data"))
-                .property("mqtt-dq.data-dir", volume.resolve("data").toString()).config(config(more));
+                .property("mqtt-dq.data-dir", volume.resolve("data").toString())
+                .config(config(more));
     }
 
     private String config(String more) {
