@@ -91,7 +91,8 @@ class WorkersIT {
             assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("renaming/first");
             rename("after", "at-last");
             assertThat(publisher.awaitAcknowledged()).isZero();
-            node.queues().await("at-last", counts -> counts.messages() == 1_001 && counts.subscribers() == 0);
+            node.queues().await("at-last", counts -> counts.messages() == 1_001 && counts.subscribers() == 1);
+            assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("renaming/first");
             node.queues().createRegular("before", "another/#", "");
             publisher.publishEach(1, 1, "another/t");
             assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("another/t");
