@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
-import dev.mqttdq.testkit.Releases;
 import dev.mqttdq.testkit.RequiresPrograms;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.Subscriber;
@@ -24,11 +23,14 @@ class DefaultsIT {
     @TempDir
     private Path directory;
 
-    /** The remote is unreachable during the upgrade, so the disk and the former sessions all hold messages. */
+    /**
+     * 0.14.0 had other defaults for client IDs and queue types. The remote is unreachable during the upgrade, so the
+     * disk and the former sessions all hold messages.
+     */
     @Test
     @Tag("system")
     @Tag("ci")
-    void aFileOfTheLastReleaseKeepsBacklogsSessionsAndQueueTypes() throws IOException {
+    void aFileWithEarlierDefaultsKeepsBacklogsSessionsAndQueueTypes() throws IOException {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto remote = Mosquitto.started();
                 TcpProxy link = TcpProxy.to(remote);
@@ -43,8 +45,7 @@ class DefaultsIT {
                     queues.declare.state.topic_filter = "state/#"
                     """.formatted(local.address(), link.address());
             write(file);
-            try (ServiceProcess service =
-                    builder().release(Releases.LATEST).start().awaitReady()) {
+            try (ServiceProcess service = builder().release("6bb7d018").start().awaitReady()) {
                 service.status().awaitOk("up");
                 service.status().awaitOk("down");
                 service.queues().awaitConnected("state");

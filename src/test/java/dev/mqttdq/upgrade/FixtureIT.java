@@ -268,7 +268,7 @@ class FixtureIT {
                 .properties()
                 .stringPropertyNames()
                 .stream()
-                .filter(id -> !id.matches("mqtt-dq-(old|renamed)"))
+                .filter(id -> !id.matches("(mqtt-dq|dq-[0-9a-f]{8})-(old|renamed)"))
                 .collect(Collectors.toSet());
     }
 
