@@ -81,7 +81,7 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
     private void startDataPath() {
         Configuration configuration = getBean(ActiveConfiguration.class).current();
         // With Kafka, other instances serve meanwhile.
-        List<DataPath> beans = configuration.engine().isShared()
+        List<DataPath> beans = configuration.engine().isKafka()
                 ? List.of()
                 : List.copyOf(getBeansOfType(DataPath.class, false, false).values());
         requireFreePort("server");

@@ -24,7 +24,7 @@ class StorageConfiguration {
     @Bean
     Engine engine(MqttDqProperties properties, ConfigurableApplicationContext context, LongSupplier nanoTime) {
         MigrationMarker migration = new MigrationMarker(properties.getDataDir());
-        if (properties.getEngine().isShared()) {
+        if (properties.getEngine().isKafka()) {
             migration.requireNothingLeftBehind();
             return KafkaEngineLifecycle.create(properties.current(), context, nanoTime);
         }

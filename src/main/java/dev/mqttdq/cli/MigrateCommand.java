@@ -35,7 +35,7 @@ final class MigrateCommand implements Callable<Integer> {
     public Integer call() {
         try {
             return DeploymentCheck.with(file, properties, terminal.variables(), (configuration, bundles) -> {
-                if (!configuration.engine().isShared()) {
+                if (!configuration.engine().isKafka()) {
                     throw new CommandFailure(
                             ExitCode.USAGE,
                             "Name the target with --mqtt-dq.engine.type=kafka and --mqtt-dq.engine.kafka.bootstrap_servers");

@@ -43,7 +43,7 @@ final class ContainerStorageWarnings implements RuntimeWarnings {
         List<String> found = new ArrayList<>();
         try {
             unmovedData(configuration.dataDir()).ifPresent(found::add);
-            if (!configuration.engine().isShared()) {
+            if (!configuration.engine().isKafka()) {
                 found.addAll(ephemeralDirectories(configuration));
             }
         } catch (IOException e) {

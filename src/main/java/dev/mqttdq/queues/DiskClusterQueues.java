@@ -30,7 +30,7 @@ final class DiskClusterQueues implements RuntimeWarnings {
     }
 
     static boolean isDiskCluster(Configuration configuration) {
-        return configuration.cluster().enabled() && !configuration.engine().isShared();
+        return configuration.cluster().enabled() && !configuration.engine().isKafka();
     }
 
     /** One for each queue that an edit would add to a disk cluster. */

@@ -43,7 +43,7 @@ class KafkaChartTest {
     void serviceReadsTheRenderedSettings() {
         EngineSettings engine = engine();
 
-        assertThat(engine.isShared()).isTrue();
+        assertThat(engine.isKafka()).isTrue();
         assertThat(engine.address()).isEqualTo("fd00::7:8080");
         assertThat(engine.kafka().bootstrapServers()).hasToString("[kafka-0:9093, kafka-1:9093]");
         assertThat(engine.kafka().sslBundle()).isEqualTo("kafka");

@@ -389,7 +389,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
      * means unknown.
      */
     private static double freeBytes(Now now) {
-        if (now.configuration().configuration().engine().isShared()) {
+        if (now.configuration().configuration().engine().isKafka()) {
             // The local volume holds no messages.
             return Double.NaN;
         }

@@ -134,7 +134,7 @@ final class LossForecast implements ConfigurationListener {
     }
 
     private boolean isOnKafka() {
-        return configurations.current().engine().isShared();
+        return configurations.current().engine().isKafka();
     }
 
     private Consequence onBacklog(BridgeSettings bridge, String verb) {

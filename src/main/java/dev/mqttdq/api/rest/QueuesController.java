@@ -427,7 +427,7 @@ class QueuesController {
 
     /** The free space of the volume that holds all queues. */
     private long freeBytes() {
-        return configured().engine().isShared()
+        return configured().engine().isKafka()
                 ? 0
                 : configured().messageQueuesDir().toFile().getUsableSpace();
     }

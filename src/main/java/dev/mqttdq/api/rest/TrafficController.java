@@ -142,7 +142,7 @@ class TrafficController {
 
     /** One response from each other instance. */
     private PeerRequests.Responses askPeers(boolean local, String bridge, String query, HttpServletRequest request) {
-        if (local || configurations.current().configuration().engine().isShared()) {
+        if (local || configurations.current().configuration().engine().isKafka()) {
             return PeerRequests.Responses.NONE;
         }
         PeerRequests.Responses all =

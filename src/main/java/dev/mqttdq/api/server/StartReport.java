@@ -42,7 +42,7 @@ class StartReport {
                 Runtime.version().feature(),
                 ProcessHandle.current().pid(),
                 state.source(),
-                configuration.engine().isShared()
+                configuration.engine().isKafka()
                         ? "Kafka topics " + configuration.engine().deployment() + ".*"
                         : configuration.dataDir().toAbsolutePath());
         // ClassDataArchive ends its training run after a line with these first words.

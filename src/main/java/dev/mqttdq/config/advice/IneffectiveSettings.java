@@ -53,7 +53,7 @@ final class IneffectiveSettings {
                     "an enabled listener"),
             new Rule<>(
                     "engine\\.(?!kafka\\.bootstrap_servers).*",
-                    all -> all.engine().isShared(),
+                    all -> all.engine().isKafka(),
                     "engine.type = kafka"),
             new Rule<>(
                     "queues\\.(max_queue_count|gc_interval|\\w+_property|auto_create\\..*)",
@@ -61,7 +61,7 @@ final class IneffectiveSettings {
                     "queues.enable = auto or true"),
             new Rule<>(
                     "cluster\\.timeout_ms",
-                    all -> all.cluster().enabled() || all.engine().isShared(),
+                    all -> all.cluster().enabled() || all.engine().isKafka(),
                     "cluster.enabled"),
             new Rule<>("cluster\\.peers", all -> all.cluster().enabled(), "cluster.enabled"));
 
@@ -139,7 +139,7 @@ final class IneffectiveSettings {
             check.apply(OF_BRIDGE, BRIDGE, bridge, path);
             check.apply(amongOthers(configuration), BRIDGE, bridge, path);
             // This setting is resolved against the data directory, so it never equals its default.
-            if (configuration.engine().isShared() && !bridge.queue().baseDir().endsWith(DEFAULT_BASE_DIR)) {
+            if (configuration.engine().isKafka() && !bridge.queue().baseDir().endsWith(DEFAULT_BASE_DIR)) {
                 findings.warn(path + "queue.base_dir has no effect without engine.type = disk");
             }
         }
@@ -171,7 +171,7 @@ final class IneffectiveSettings {
                                         .size()
                                 > 1,
                         "another bridge to the same remote"),
-                new Rule<>("queue\\.seg_bytes", any -> !all.engine().isShared(), "engine.type = disk"));
+                new Rule<>("queue\\.seg_bytes", any -> !all.engine().isKafka(), "engine.type = disk"));
     }
 
     /** None for an exact client ID, which has both roles, and for a broker that has no bridge yet. */

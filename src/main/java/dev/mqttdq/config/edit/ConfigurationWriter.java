@@ -122,7 +122,7 @@ public final class ConfigurationWriter {
 
     /** Why the configuration is read-only, and where to change it instead. Empty if it is writable. */
     public Optional<String> obstacle() {
-        if (service.current().engine().isShared()) {
+        if (service.current().engine().isKafka()) {
             return Optional.of(
                     "With the Kafka engine, all instances need the same configuration; change its file or ConfigMap instead");
         }

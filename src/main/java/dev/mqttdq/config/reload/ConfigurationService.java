@@ -138,7 +138,7 @@ public final class ConfigurationService
 
     /** With Kafka, the working directory may be read-only, and only the operator creates a data directory. */
     private boolean usesDataDirectory() {
-        return !current().engine().isShared() || Files.isDirectory(current().dataDir());
+        return !current().engine().isKafka() || Files.isDirectory(current().dataDir());
     }
 
     /**

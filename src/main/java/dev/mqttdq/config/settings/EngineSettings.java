@@ -55,7 +55,7 @@ public record EngineSettings(
     }
 
     /** Whether all instances work on the same stored state. */
-    public boolean isShared() {
+    public boolean isKafka() {
         return type == Type.KAFKA;
     }
 

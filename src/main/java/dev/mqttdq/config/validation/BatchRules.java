@@ -97,7 +97,7 @@ final class BatchRules {
                     true,
                     "must be false with batch.topic; unpack to the local broker, and batch from there with a second bridge");
         }
-        if (configuration.cluster().enabled() && !configuration.engine().isShared()) {
+        if (configuration.cluster().enabled() && !configuration.engine().isKafka()) {
             findings.refuse(
                     path + ".unbatch",
                     true,

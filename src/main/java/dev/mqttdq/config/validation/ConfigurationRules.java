@@ -70,7 +70,7 @@ public final class ConfigurationRules {
                     "must be removed: there is one set of defaults. Write the single values that you need; docs/migration/from-emqx.md lists those of v1");
         }
         if (configuration.cluster().enabled()
-                && !configuration.engine().isShared()
+                && !configuration.engine().isKafka()
                 && configuration.cluster().secret().isEmpty()) {
             findings.refuse(
                     "cluster.secret", "is required if cluster.enabled is true; set the same secret on all instances");
@@ -491,7 +491,7 @@ public final class ConfigurationRules {
         String both = "bridges '" + one.name() + "' and '" + other.name() + "'";
         if (!one.source().key().equals(other.source().key())) {
             findings.refuse(key, "is used by " + both + " through different remotes; give them the same source");
-        } else if (configuration.engine().isShared()) {
+        } else if (configuration.engine().isKafka()) {
             findings.refuse(
                     key,
                     "allows one subscribing bridge if engine.type is kafka, but is used by " + both
@@ -530,7 +530,7 @@ public final class ConfigurationRules {
                                                 bridge.source().name())
                                         .contains(followed))) {
             findings.warn("notify.state_remote: no enabled bridge uses this remote, so the state is always offline");
-        } else if (followed != null && configuration.engine().isShared()) {
+        } else if (followed != null && configuration.engine().isKafka()) {
             findings.refuse(
                     "notify.state_remote",
                     "needs engine.type = disk, because with Kafka another instance may run the bridges");

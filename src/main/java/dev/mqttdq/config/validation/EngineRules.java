@@ -50,7 +50,7 @@ final class EngineRules {
 
     static void check(Configuration configuration, ValidationReport findings) {
         EngineSettings.Kafka kafka = configuration.engine().kafka();
-        if (!configuration.engine().isShared()) {
+        if (!configuration.engine().isKafka()) {
             if (!kafka.bootstrapServers().isEmpty()) {
                 findings.warn(
                         "engine.kafka.bootstrap_servers has no effect: messages are stored on disk unless engine.type is kafka");

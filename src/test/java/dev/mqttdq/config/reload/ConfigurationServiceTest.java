@@ -81,7 +81,7 @@ class ConfigurationServiceTest {
 
         sources.property("mqtt-dq.engine.type", "disk");
         assertThat(service.reload().join().problems().toString()).contains("engine.type: cannot change");
-        assertThat(service.current().engine().isShared()).isTrue();
+        assertThat(service.current().engine().isKafka()).isTrue();
     }
 
     @Test
