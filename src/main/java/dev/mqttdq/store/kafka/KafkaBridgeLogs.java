@@ -1,5 +1,8 @@
 package dev.mqttdq.store.kafka;
 
+import dev.mqttdq.store.kafka.ownership.UnitTable;
+import dev.mqttdq.store.kafka.ownership.Members;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.catalog.Catalog;
@@ -26,11 +29,13 @@ final class KafkaBridgeLogs implements BridgeLogs {
     private final UnitTableStore units;
     private final KafkaLogStore logs;
     private final KafkaCatalog catalog;
+    private final Members members;
 
-    KafkaBridgeLogs(UnitTableStore units, KafkaLogStore logs, KafkaCatalog catalog) {
+    KafkaBridgeLogs(UnitTableStore units, KafkaLogStore logs, KafkaCatalog catalog, Members members) {
         this.units = units;
         this.logs = logs;
         this.catalog = catalog;
+        this.members = members;
     }
 
     static LogId root(String bridge) {
@@ -75,6 +80,12 @@ final class KafkaBridgeLogs implements BridgeLogs {
     /** The caller ensures that no instance runs the former bridge, whose slot may have another owner. */
     @Override
     public void adopt(LogId root, LogId former) {
+        // An instance that cannot read the table would stop all its bridges and queues.
+        if (!generations(root).isEmpty() && !members.allRead(UnitTable.VERSION)) {
+            throw new StorageException(
+                    StorageException.Kind.LOCKED,
+                    "taking over the backlog of " + former + " waits until all instances are upgraded");
+        }
         catalog.deleteAll(former + "/", units.writer(root));
         units.change(root, (unit, table) -> {
             Unit old = table.units().remove(former.location());

@@ -112,7 +112,7 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         units = new UnitTableStore(settings, catalog, group);
         ownership = new KafkaOwnership(self, units, group, members, this::problem);
         logs = new KafkaLogStore(units, topics, readers, catalog);
-        bridgeLogs = new KafkaBridgeLogs(units, logs, catalog);
+        bridgeLogs = new KafkaBridgeLogs(units, logs, catalog, members);
         follower = new TopicFollower(clients, topics, view, units, members, this::changed);
         maintenance = new TopicMaintenance(topics, units, group, nanoTime);
         following = new LoopThread(

@@ -1,5 +1,8 @@
 package dev.mqttdq.store.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import dev.mqttdq.store.engine.BridgeLogs;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.append;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.connected;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.owned;
@@ -190,6 +193,37 @@ class KafkaEngineIT {
     void theProbeFindsTheNodeAndTheGroup() {
         assertThat(engine.probe.unreachableNodes()).isEmpty();
         assertThat(engine.probe.groupSize()).isOne();
+    }
+
+    @Test
+    void aBacklogIsRecoveredOnlyOnceEveryInstanceReadsTheMark() {
+        BridgeLogs bridges = engine.bridgeLogs();
+        LogId former = owned(engine, KafkaBridgeLogs.root("former"));
+        LogId current = owned(engine, KafkaBridgeLogs.root("current"));
+        LogId renamed = owned(engine, KafkaBridgeLogs.root("renamed"));
+        bridges.prepare(former, 1);
+        bridges.prepare(current, 1);
+        sendHeartbeatOfRelease015(false);
+        await().until(() -> engine.ownership().peers().size() == 1);
+
+        bridges.adopt(renamed, former);
+        assertThatThrownBy(() -> bridges.adopt(current, renamed)).hasMessageContaining("all instances are upgraded");
+        assertThat(engine.units.table().version()).isOne();
+
+        sendHeartbeatOfRelease015(true);
+        await().until(() -> engine.ownership().peers().isEmpty());
+        bridges.adopt(current, renamed);
+        assertThat(bridges.recoveredGenerations(current)).isOne();
+        assertThat(engine.units.table().version()).isEqualTo(2);
+    }
+
+    private void sendHeartbeatOfRelease015(boolean left) {
+        String heartbeat = """
+                {"instance":"old","node":"old","host":"unused.invalid","port":1,"slots":[],"settings":{},"left":%s}
+                """.formatted(left);
+        try (KafkaProducer<byte[], byte[]> producer = KafkaTestEngines.clients(kafka, deployment).bestEffortProducer()) {
+            KafkaCluster.get(producer.send(new ProducerRecord<>(deployment + ".members", heartbeat.getBytes(UTF_8))));
+        }
     }
 
     @Test

@@ -132,7 +132,8 @@ public final class KafkaOwnership implements Ownership {
                 self.address().port(),
                 group.owned(),
                 Map.copyOf(announced),
-                left);
+                left,
+                UnitTable.VERSION);
     }
 
     /** Differs whenever an answer has changed through a heartbeat or a timeout. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.store.kafka.ownership;
 
+import java.util.Objects;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.store.engine.Ownership.Member;
 import java.time.Duration;
@@ -25,6 +26,7 @@ public final class Members {
      *
      * @param instance unique to a process
      * @param settings digests by subject
+     * @param unitTable the highest version of the {@link UnitTable} that it reads; absent for version 1
      */
     public record Heartbeat(
             String instance,
@@ -33,7 +35,8 @@ public final class Members {
             int port,
             List<Integer> slots,
             Map<String, String> settings,
-            boolean left) {
+            boolean left,
+            @Nullable Integer unitTable) {
         Member member() {
             return new Member(node, new ServerAddress(host, port));
         }
@@ -108,6 +111,12 @@ public final class Members {
                 && others.values().stream()
                         .allMatch(seen ->
                                 digest.equals(seen.heartbeat().settings().get(subject)));
+    }
+
+    /** Whether every instance, including a silent one, reads this version of the {@link UnitTable}. */
+    public synchronized boolean allRead(int version) {
+        return others.values().stream()
+                .allMatch(seen -> Objects.requireNonNullElse(seen.heartbeat().unitTable(), 1) >= version);
     }
 
     /** The names of the instances that announce other settings. */

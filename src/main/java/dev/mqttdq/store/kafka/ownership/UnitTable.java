@@ -2,7 +2,6 @@ package dev.mqttdq.store.kafka.ownership;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.store.catalog.VersionedJson;
-import dev.mqttdq.store.kafka.log.LogEntry;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * The catalog document that lists each bridge and queue with its slot and topics. Only a private copy may be modified.
  *
+ * @param version as it was read
  * @param units by the location of their root {@link LogId}
  * @param trash topics that no unit refers to any more, and that are yet to be deleted
  */
@@ -29,6 +29,9 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
     public static final String KEY = "units.json";
     /** Holds the pinned units. Its owner is the coordinator. */
     public static final int FIRST_SLOT = 0;
+
+    /** Version 2 adds {@link Generation#recovered}, and is written only while a generation has it. */
+    public static final int VERSION = 2;
 
     /**
      * @param id the prefix of its topics; never reused, so that a late deletion hits nothing in use
@@ -102,14 +105,17 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
 
     static UnitTable decode(Optional<byte[]> document) {
         if (document.isEmpty()) {
-            return new UnitTable(LogEntry.FORMAT, new TreeMap<>(), new TreeSet<>());
+            return new UnitTable(1, new TreeMap<>(), new TreeSet<>());
         }
-        JsonNode tree = VersionedJson.read(document.get(), "the Kafka catalog", LogEntry.FORMAT);
+        JsonNode tree = VersionedJson.read(document.get(), "the Kafka catalog", VERSION);
         return JsonMapper.shared().treeToValue(tree, UnitTable.class);
     }
 
     byte[] encode() {
-        return JsonMapper.shared().writeValueAsBytes(this);
+        boolean hasRecovered = units.values().stream()
+                .flatMap(unit -> unit.generations().stream())
+                .anyMatch(generation -> generation.recovered() != null);
+        return JsonMapper.shared().writeValueAsBytes(new UnitTable(hasRecovered ? VERSION : 1, units, trash));
     }
 
     public Set<String> topics() {

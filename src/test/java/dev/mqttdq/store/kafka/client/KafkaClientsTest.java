@@ -1,5 +1,6 @@
 package dev.mqttdq.store.kafka.client;
 
+import dev.mqttdq.store.kafka.ownership.UnitTable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -117,7 +118,7 @@ class KafkaClientsTest {
         AtomicLong now = new AtomicLong();
         Throttling throttling = new Throttling(now::get);
         Members members = new Members("self", () -> Duration.ofSeconds(6).plus(throttling.addedLatency()), now::get);
-        members.received(new Members.Heartbeat("self", "a", "a", 1, List.of(), Map.of(), false));
+        members.received(new Members.Heartbeat("self", "a", "a", 1, List.of(), Map.of(), false, UnitTable.VERSION));
 
         now.set(Duration.ofSeconds(12).toNanos());
         assertThat(members.isConnected()).isFalse();

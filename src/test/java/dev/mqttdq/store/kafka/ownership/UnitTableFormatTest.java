@@ -1,5 +1,6 @@
 package dev.mqttdq.store.kafka.ownership;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,10 +12,16 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The fixture is as 0.15.0 writes it. */
 class UnitTableFormatTest {
 
+    /** As 0.15.0 writes it. */
     private static final Path FIXTURE = Path.of("src/test/upgrade/kafka-units-sparkplug.json");
+
+    private static final Path VERSION_2 = Path.of("src/test/upgrade/kafka-units-2.json");
+
+    private static String rewritten(String document) {
+        return new String(UnitTable.decode(Optional.of(document.getBytes(UTF_8))).encode(), UTF_8);
+    }
 
     private static List<Generation> generations(String document) {
         return UnitTable.decode(Optional.of(document.getBytes(UTF_8)))
@@ -34,15 +41,29 @@ class UnitTableFormatTest {
     void writesATableWithoutRecoveredGenerationsAsBefore() throws IOException {
         String stored = Files.readString(FIXTURE).strip();
 
-        assertThat(UnitTable.decode(Optional.of(stored.getBytes(UTF_8))).encode())
-                .asString(UTF_8)
-                .isEqualTo(stored);
+        assertThat(rewritten(stored)).isEqualTo(stored);
     }
 
     @Test
     void readsARecoveredGeneration() throws IOException {
-        String stored = Files.readString(FIXTURE).replace("false}", "false,\"recovered\":true}");
+        assertThat(generations(Files.readString(VERSION_2)))
+                .extracting(Generation::recovered)
+                .containsExactly(true, null);
+    }
 
-        assertThat(generations(stored)).extracting(Generation::recovered).containsExactly(true, null);
+    @Test
+    void writesVersion2OnlyWhileAGenerationIsRecovered() throws IOException {
+        String plain = Files.readString(FIXTURE).strip();
+        String recovered = Files.readString(VERSION_2).strip();
+
+        assertThat(rewritten(plain.replace("false}", "false,\"recovered\":true}"))).isEqualTo(recovered);
+        assertThat(rewritten(recovered.replace(",\"recovered\":true", ""))).isEqualTo(plain);
+    }
+
+    @Test
+    void refusesALaterVersion() throws IOException {
+        String later = Files.readString(VERSION_2).replace("\"version\":2", "\"version\":3");
+
+        assertThatThrownBy(() -> generations(later)).hasMessageContaining("written by a newer version");
     }
 }
