@@ -91,16 +91,9 @@ final class QueueStores {
         return engine.logs().exists(directory(id)) || engine.logs().exists(engine.deadLetterLog(id));
     }
 
-    /**
-     * Records the intent to delete a queue, so that the deletion resumes after a crash. Empty, so that it works on a
-     * full disk.
-     */
+    /** Records the intent to delete a queue, so that the deletion resumes after a crash. */
     void writeTombstone(String id) {
-        engine.catalog()
-                .write(
-                        key(id, DELETED),
-                        new byte[0],
-                        engine.catalog().isShared() ? Catalog.Durability.DURABLE : Catalog.Durability.BEST_EFFORT);
+        engine.catalog().mark(key(id, DELETED));
     }
 
     /** Cancels {@link #writeTombstone}. */

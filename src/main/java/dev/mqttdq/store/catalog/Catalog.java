@@ -36,6 +36,11 @@ public interface Catalog {
 
     void write(String key, byte[] document, Durability durability);
 
+    /** Creates an empty document, also on a full disk. Other instances see it on return. */
+    default void mark(String key) {
+        write(key, new byte[0], Durability.BEST_EFFORT);
+    }
+
     /** Extends a document, with {@link Durability#BEST_EFFORT}. */
     void append(String key, byte[] more);
 
@@ -73,5 +78,10 @@ public interface Catalog {
      */
     default CompletableFuture<Void> update(String key, Function<Optional<byte[]>, byte[]> change) {
         return CompletableFuture.runAsync(() -> write(key, change.apply(read(key)), Durability.DURABLE), Runnable::run);
+    }
+
+    /** Completes once the earlier calls of {@link #update} for an existing document have succeeded or failed. */
+    default CompletableFuture<?> flush(String key) {
+        return CompletableFuture.completedFuture(null);
     }
 }

@@ -137,16 +137,8 @@ public final class SessionEntries {
         return before == null || before.equals(after.revoking(any -> true).encode());
     }
 
-    /**
-     * Only a shared catalog writes asynchronously. It keeps the order of updates, so an empty one serves as a barrier.
-     */
     CompletableFuture<?> flush(String key) {
-        if (!catalog.isShared()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        // The update that failed has already been logged.
-        return catalog.update(key.indexOf(SEPARATOR) < 0 ? document : document + SHARED_SUFFIX, Optional::orElseThrow)
-                .exceptionally(failure -> null);
+        return catalog.flush(key.indexOf(SEPARATOR) < 0 ? document : document + SHARED_SUFFIX);
     }
 
     void deferWith(Executor delayed) {

@@ -104,6 +104,17 @@ public final class KafkaCatalog implements Catalog {
     }
 
     @Override
+    public void mark(String key) {
+        write(key, new byte[0], Durability.DURABLE);
+    }
+
+    /** Updates keep their order, so an empty one serves as a barrier. The caller of a failed one has logged it. */
+    @Override
+    public CompletableFuture<?> flush(String key) {
+        return update(key, Optional::orElseThrow).exceptionally(failure -> null);
+    }
+
+    @Override
     public CompletableFuture<Void> update(String key, Function<Optional<byte[]>, byte[]> change) {
         return update(key, change, Lease.PERMANENT);
     }
