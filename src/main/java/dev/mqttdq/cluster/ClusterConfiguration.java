@@ -1,5 +1,6 @@
 package dev.mqttdq.cluster;
 
+import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.cluster.kubernetes.Membership;
 import dev.mqttdq.cluster.kubernetes.StatefulSetMembership;
@@ -91,11 +92,12 @@ class ClusterConfiguration {
             PeerClient client,
             Engine engine,
             QueueRegistry registry,
+            MessageClock clock,
             LongSupplier nanoTime) {
         if (!engine.ownership().isShared()) {
             return new OneInstance();
         }
-        SharedQueuePeers peers = new SharedQueuePeers(self, properties::getCluster, client, engine, registry, nanoTime);
+        SharedQueuePeers peers = new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
         properties.addListener((before, after, diff) -> peers.refresh());
         return peers;
     }
