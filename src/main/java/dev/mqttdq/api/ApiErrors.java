@@ -1,5 +1,6 @@
 package dev.mqttdq.api;
 
+import java.util.function.Supplier;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.queues.registry.QueueRefusedException;
@@ -33,6 +34,23 @@ public class ApiErrors {
 
     public static ResponseEntity<ApiError> answer(HttpStatus status, String code, @Nullable String message) {
         return PluginApi.json(status, new ApiError(code, message));
+    }
+
+    public static ResponseStatusException badRequest(@Nullable String reason) {
+        return badRequest(reason, null);
+    }
+
+    public static ResponseStatusException badRequest(@Nullable String reason, @Nullable Throwable cause) {
+        return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason, cause);
+    }
+
+    /** Runs code that validates the caller's input. Its {@link IllegalArgumentException} is the caller's mistake. */
+    public static <T> T validating(Supplier<T> step) {
+        try {
+            return step.get();
+        } catch (IllegalArgumentException e) {
+            throw badRequest(e.getMessage(), e);
+        }
     }
 
     /** Writes an error response for a request that has not reached a controller. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.api;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.PageMeta;
 import java.nio.charset.StandardCharsets;
@@ -37,13 +38,11 @@ public record Paging(int limit, String after) {
             number = limit.matches("\\d{1,5}") ? Integer.parseInt(limit) : 0;
         }
         if (limit != null && (number < 1 || number > MAX_LIMIT)) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "limit must be an integer from 1 to " + MAX_LIMIT);
+            throw badRequest("limit must be an integer from 1 to " + MAX_LIMIT);
         }
         String mark = cursor == null ? MARK : decoded(cursor);
         if (!mark.startsWith(MARK)) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "cursor must be the meta.cursor of a previous response");
+            throw badRequest("cursor must be the meta.cursor of a previous response");
         }
         return new Paging(number, mark.substring(MARK.length()));
     }

@@ -1,5 +1,8 @@
 package dev.mqttdq.api;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.charset.StandardCharsets;
+import java.net.URLEncoder;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.NodeView;
 import dev.mqttdq.config.Problem;
@@ -39,6 +42,16 @@ public final class PluginApi {
             response.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
         }
         return response.body(body);
+    }
+
+    /** Encodes a path segment or a query value for a request to a peer. */
+    public static String encode(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    /** A further query parameter; empty without a value. */
+    public static String parameter(String name, @Nullable String value) {
+        return value == null ? "" : "&" + name + "=" + encode(value);
     }
 
     /** Creates a JSON object that keeps its fields in insertion order. */

@@ -1,5 +1,7 @@
 package dev.mqttdq.api.device;
 
+import static dev.mqttdq.api.PluginApi.encode;
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
@@ -66,7 +68,7 @@ class ClientsController {
 
     /** @param name the user name or client ID of the group's device; null if it has none */
     ClientList clientsOf(String group, @Nullable String name, HttpServletRequest request) {
-        String query = "group=" + encode(group) + (name == null ? "" : "&name=" + encode(name));
+        String query = "group=" + encode(group) + PluginApi.parameter("name", name);
         return withPeers(local(client -> belongsTo(client, group, name)), name, lookup(query, request), request);
     }
 
@@ -93,7 +95,7 @@ class ClientsController {
             @RequestParam(required = false) @Nullable String username,
             HttpServletRequest request) {
         if (clientid.isEmpty()) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "clientid: is required");
+            throw badRequest("clientid: is required");
         }
         List<Client> own = local(client -> client.clientid().equals(clientid)
                 && (username == null || username.equals(Objects.toString(client.username(), ""))));
@@ -126,8 +128,7 @@ class ClientsController {
     /** Each user has its own client IDs, so a whole fleet may share one. */
     private static void requireOneUser(ClientList found) {
         if (found.data().stream().map(Client::username).distinct().count() > 1) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "Several users have this client ID; specify the username too");
+            throw badRequest("Several users have this client ID; specify the username too");
         }
     }
 
@@ -142,10 +143,6 @@ class ClientsController {
 
     private static Instances.Request lookup(String query, HttpServletRequest caller) {
         return Forwarding.get(PATH + "?" + query, caller);
-    }
-
-    static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
     private ClientList withPeers(

@@ -1,6 +1,7 @@
 package dev.mqttdq.api.device;
 
-import static dev.mqttdq.api.device.ClientsController.encode;
+import static dev.mqttdq.api.ApiErrors.badRequest;
+import static dev.mqttdq.api.PluginApi.encode;
 
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
@@ -72,7 +73,7 @@ class GroupController {
             @RequestParam(required = false) @Nullable String group,
             HttpServletRequest request) {
         if (group == null) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "group: is required");
+            throw badRequest("group: is required");
         }
         GroupView stored;
         if (routing.isHere(name, request)) {

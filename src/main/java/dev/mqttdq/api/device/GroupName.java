@@ -1,5 +1,6 @@
 package dev.mqttdq.api.device;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
@@ -18,7 +19,7 @@ record GroupName(String value, TopicFilter filter) {
     /** Also accepts the one level in which the queue's groups differ, such as {@code pump-3} for {@code devices/+}. */
     static GroupName of(String given, MessageQueueSettings queue) {
         if (!queue.hasGroups()) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The queue has no groups; set group_levels");
+            throw badRequest("The queue has no groups; set group_levels");
         }
         TopicFilter pattern = pattern(queue);
         String name = given;
@@ -32,9 +33,7 @@ record GroupName(String value, TopicFilter filter) {
                 || name.contains("+")
                 || name.contains("#")
                 || TopicFilter.problemOf(filter).isPresent()) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST,
-                    "group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
+            throw badRequest("group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
         }
         return new GroupName(name, new TopicFilter(filter));
     }

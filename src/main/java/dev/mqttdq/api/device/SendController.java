@@ -1,5 +1,6 @@
 package dev.mqttdq.api.device;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.messages.Room;
 import dev.mqttdq.api.rest.Forwarding;
@@ -71,7 +72,7 @@ class SendController {
         String topic = topic("topic", body.topic());
         TopicFilter filter = queue.settings().topicFilter();
         if (!filter.delivers(topic)) {
-            throw invalid("topic: must match the queue's topic_filter, " + filter.value());
+            throw badRequest("topic: must match the queue's topic_filter, " + filter.value());
         }
         ApplicationMessage message = new ApplicationMessage(
                 topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties()));
@@ -126,7 +127,7 @@ class SendController {
         try {
             Body body = JSON.readValue(json, Body.class);
             if (body == null) {
-                throw invalid(problem);
+                throw badRequest(problem);
             }
             return body;
         } catch (JacksonException e) {
@@ -134,21 +135,19 @@ class SendController {
                     .map(JacksonException.Reference::getPropertyName)
                     .filter(Objects::nonNull)
                     .collect(Collectors.joining("."));
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST,
-                    field.isEmpty() ? problem : Printable.of(field) + ": unknown field, or wrong type",
+            throw badRequest(field.isEmpty() ? problem : Printable.of(field) + ": unknown field, or wrong type",
                     e);
         }
     }
 
     private static byte[] payload(Body body) {
         if (body.payload() == null) {
-            throw invalid("payload: is required");
+            throw badRequest("payload: is required");
         }
         return switch (Objects.requireNonNullElse(body.encoding(), "text")) {
             case "text" -> body.payload().getBytes(StandardCharsets.UTF_8);
             case "base64" -> base64("payload", body.payload());
-            default -> throw invalid("encoding: must be text or base64");
+            default -> throw badRequest("encoding: must be text or base64");
         };
     }
 
@@ -158,7 +157,7 @@ class SendController {
         }
         Long expiry = given.messageExpiryInterval();
         if (expiry != null && (expiry < 1 || expiry > MAX_EXPIRY_SECONDS)) {
-            throw invalid("message_expiry_interval: must be 1 to " + MAX_EXPIRY_SECONDS + " seconds");
+            throw badRequest("message_expiry_interval: must be 1 to " + MAX_EXPIRY_SECONDS + " seconds");
         }
         if (given.contentType() != null) {
             text("content_type", given.contentType());
@@ -173,14 +172,14 @@ class SendController {
         List<UserProperty> user = Objects.requireNonNullElse(given.userProperties(), List.of());
         for (UserProperty property : user) {
             if (property == null) {
-                throw invalid("user_properties: each needs a key and a value");
+                throw badRequest("user_properties: each needs a key and a value");
             }
             text("user_properties.key", property.key());
             text("user_properties.value", property.value());
         }
         Integer format = given.payloadFormatIndicator();
         if (format != null && format != 0 && format != 1) {
-            throw invalid("payload_format_indicator: must be 0 or 1");
+            throw badRequest("payload_format_indicator: must be 0 or 1");
         }
         return new MessageProperties(format, expiry, given.contentType(), given.responseTopic(), correlation, user);
     }
@@ -188,7 +187,7 @@ class SendController {
     private static String topic(String field, @Nullable String value) {
         String topic = text(field, value);
         if (topic.isEmpty() || topic.contains("+") || topic.contains("#")) {
-            throw invalid(field + ": must not be empty or contain + or #");
+            throw badRequest(field + ": must not be empty or contain + or #");
         }
         return topic;
     }
@@ -196,12 +195,12 @@ class SendController {
     /** A client may close its connection on receiving any other string (MQTT 5.0 section 1.5.4). */
     private static String text(String field, @Nullable String value) {
         if (value == null) {
-            throw invalid(field + ": is required");
+            throw badRequest(field + ": is required");
         }
         if (value.chars().anyMatch(Character::isISOControl)
                 || !StandardCharsets.UTF_8.newEncoder().canEncode(value)
                 || value.getBytes(StandardCharsets.UTF_8).length > TopicFilter.MAX_BYTES) {
-            throw invalid(field + ": must be UTF-8 of at most 65535 bytes, without control characters");
+            throw badRequest(field + ": must be UTF-8 of at most 65535 bytes, without control characters");
         }
         return value;
     }
@@ -210,11 +209,7 @@ class SendController {
         try {
             return Base64.getDecoder().decode(value);
         } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, field + ": must be Base64", e);
+            throw badRequest(field + ": must be Base64", e);
         }
-    }
-
-    private static ResponseStatusException invalid(String problem) {
-        return new ResponseStatusException(HttpStatus.BAD_REQUEST, problem);
     }
 }

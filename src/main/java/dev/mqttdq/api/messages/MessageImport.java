@@ -1,5 +1,6 @@
 package dev.mqttdq.api.messages;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
@@ -99,7 +100,7 @@ final class MessageImport {
                         reader.line(), message.withArrival(stampOf(message.arrivedAtMillis())), reader.origin()));
             }
         } catch (ExportReader.InvalidLineException e) {
-            refusal = new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+            refusal = badRequest(e.getMessage(), e);
         }
         if (refusal != null) {
             // A client that is still sending would miss the response.

@@ -1,5 +1,6 @@
 package dev.mqttdq.api.messages;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.config.value.TimeSyntax;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -53,7 +54,7 @@ record MessageQuery(
         try {
             return new TopicFilter(Objects.requireNonNullElse(topic, "#"));
         } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "topic must be a topic filter", e);
+            throw badRequest("topic must be a topic filter", e);
         }
     }
 
@@ -81,14 +82,10 @@ record MessageQuery(
                         ? absent
                         : clock.toStamp(TimeSyntax.time(text, Instant.now(), null));
             } catch (IllegalArgumentException e) {
-                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " " + e.getMessage(), e);
+                throw badRequest(name + " " + e.getMessage(), e);
             } catch (ArithmeticException e) {
-                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, name + " is too far from the present", e);
+                throw badRequest(name + " is too far from the present", e);
             }
         }
-    }
-
-    static ResponseStatusException badRequest(String reason) {
-        return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason);
     }
 }

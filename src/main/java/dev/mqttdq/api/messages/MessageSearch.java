@@ -1,5 +1,6 @@
 package dev.mqttdq.api.messages;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.messages.MessageQuery.Period;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
@@ -79,7 +80,7 @@ final class MessageSearch {
         for (String text : cursor.split("[.]", -1)) {
             Place place = Place.of(text);
             if (place == null || place.partition() <= previous) {
-                throw MessageQuery.badRequest("cursor must be the cursor of a previous response");
+                throw badRequest("cursor must be the cursor of a previous response");
             }
             previous = place.partition();
             if (previous < sources.size()) {

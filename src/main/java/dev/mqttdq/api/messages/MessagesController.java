@@ -1,6 +1,8 @@
 package dev.mqttdq.api.messages;
 
-import static dev.mqttdq.api.messages.MessageQuery.badRequest;
+import static dev.mqttdq.api.PluginApi.parameter;
+import static dev.mqttdq.api.PluginApi.encode;
+import static dev.mqttdq.api.ApiErrors.badRequest;
 
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -322,14 +324,6 @@ abstract class MessagesController {
                 + parameter("contains", query.contains())
                 + parameter("snapshot", query.snapshot())
                 + parameter("cursor", cursor);
-    }
-
-    private static String parameter(String name, @Nullable String value) {
-        return value == null ? "" : "&" + name + "=" + encode(value);
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
     /** The servlet container would consume a form, which is the default type of curl, as parameters. */

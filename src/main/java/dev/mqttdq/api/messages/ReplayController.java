@@ -1,6 +1,8 @@
 package dev.mqttdq.api.messages;
 
-import static dev.mqttdq.api.messages.MessageQuery.badRequest;
+import static dev.mqttdq.api.PluginApi.parameter;
+import static dev.mqttdq.api.PluginApi.encode;
+import static dev.mqttdq.api.ApiErrors.badRequest;
 
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -179,11 +181,9 @@ class ReplayController {
             Replays replays = replays(bridge);
             pages = cursor -> page(replays, range, cursor, request);
         } else {
-            String path = "/bridges/%s/replay/messages?from=%s&to=%s&topic=%s"
-                    .formatted(encode(bridge), encode(query.from()), encode(query.to()), encode(query.topic()));
-            pages = cursor -> Responses.read(
-                    routing.read(bridge, path + (cursor == null ? "" : "&cursor=" + encode(cursor)), request),
-                    MessagePage.class);
+            String path = "/bridges/" + encode(bridge) + "/replay/messages?topic=" + encode(range.topic().value())
+                    + parameter("from", query.from()) + parameter("to", query.to());
+            pages = cursor -> Responses.read(routing.read(bridge, path + parameter("cursor", cursor), request), MessagePage.class);
         }
         export.stream(
                 bridge + "-delivered.ndjson",
@@ -193,10 +193,7 @@ class ReplayController {
                 response);
     }
 
-    private static String encode(@Nullable String text) {
-        return text == null ? "" : URLEncoder.encode(text, StandardCharsets.UTF_8);
-    }
-
+    /** Reads as the replay does. A {@link MessageSearch} also finds expired copies, and ignores the delivery time. */
     private MessagePage page(Replays replays, ReplayRange range, @Nullable String cursor, HttpServletRequest request) {
         DeliveredMessages.Span span = span(replays, range, cursor);
         DeliveredMessages.Page page = StoredMessages.answer(replays.read(range, span));

@@ -1,5 +1,6 @@
 package dev.mqttdq.api.messages;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.messages.MessageQuery.Period;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessages;
@@ -39,8 +40,7 @@ record Snapshot(long identity, Period period, List<Long> ends) {
                     .map(number -> Long.parseUnsignedLong(number, Character.MAX_RADIX))
                     .toList();
         } catch (NumberFormatException e) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "snapshot must be the snapshot of a previous count", e);
+            throw badRequest("snapshot must be the snapshot of a previous count", e);
         }
         if (numbers.size() != 3 + partitions.size() || numbers.get(0) != identity(query, partitions)) {
             throw new ResponseStatusException(

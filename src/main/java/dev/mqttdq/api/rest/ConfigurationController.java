@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.validating;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -281,8 +282,7 @@ class ConfigurationController {
     ResponseEntity<List<Object>> route(@RequestParam String topic, @RequestParam(defaultValue = "") String broker) {
         Configuration configuration = configurations.current().configuration();
         List<String> sources = broker.isEmpty() ? configuration.deviceSources() : List.of(broker);
-        try {
-            List<Object> routes = new ArrayList<>(Route.of(configuration, topic, sources));
+            List<Object> routes = new ArrayList<>(validating(() -> Route.of(configuration, topic, sources)));
             queues.queues().stream()
                     .map(queue -> queue.definition().settings())
                     .filter(queue -> sources.contains(queue.sourceName())
@@ -290,9 +290,6 @@ class ConfigurationController {
                     .forEach(queue -> routes.add(
                             new QueueRoute(queue.name(), queue.topicFilter().value())));
             return PluginApi.json(routes);
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
-        }
     }
 
     /** Applies settings that need not be saved yet to a sample topic. */
@@ -302,7 +299,7 @@ class ConfigurationController {
             @RequestParam("remote_topic") String remoteTopic,
             @RequestParam(name = "strip_prefix", defaultValue = "") String stripPrefix,
             @RequestParam MultiValueMap<String, String> parameters) {
-        try {
+        return validating(() -> {
             Route.requireTopicName(topic);
             String stripped = stripPrefix.isEmpty() ? topic : new TopicPrefix(stripPrefix).strip(topic);
             TopicTemplate template = new TopicTemplate(remoteTopic);
@@ -313,9 +310,7 @@ class ConfigurationController {
                             parameters.getOrDefault("exclude_topic", List.of()))
                     .orElse(Route.problemOf(template, stripped));
             return PluginApi.json(new TopicPreview(template.apply(stripped), problem));
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
-        }
+        });
     }
 
     /** Why a bridge with these filters would not receive the topic. An invalid filter matches nothing. */
@@ -335,16 +330,14 @@ class ConfigurationController {
             @RequestParam("arrival_field") String field,
             @RequestParam(name = "arrival_format", defaultValue = "iso8601") String format,
             @RequestParam(name = "arrival_wrap", defaultValue = "") String wrap) {
-        try {
+        return validating(() -> {
             ArrivalField arrival =
                     new ArrivalField(field, ArrivalField.Format.of(format), wrap.isEmpty() ? null : wrap);
             long now = AgeClock.originalTime(clock, clock.millis());
             byte[] result = arrival.addTo(payload.getBytes(StandardCharsets.UTF_8), now);
             String shown = result == null ? payload : new String(result, StandardCharsets.UTF_8);
             return PluginApi.json(new PayloadPreview(shown, result == null));
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
-        }
+        });
     }
 
     @ExceptionHandler

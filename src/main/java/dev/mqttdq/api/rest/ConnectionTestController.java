@@ -1,5 +1,7 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
+import static dev.mqttdq.api.ApiErrors.validating;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.bridge.BridgeOperations;
@@ -161,10 +163,9 @@ class ConnectionTestController {
             throw new UnknownBridgeException(bridge);
         }
         PublishAccess.obstacle(configuration, settings).ifPresent(cause -> {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "No device can publish to this bridge, because " + cause);
+            throw badRequest("No device can publish to this bridge, because " + cause);
         });
-        BrokerSettings source = sourceOf(settings);
+        BrokerSettings source = validating(() -> listener.sourceOf(settings));
         Route way = way(configuration, settings, topic);
         ConnectionSettings session =
                 session(source, source.protoVer(), source.clientidPrefix()).negotiatingVersion();
@@ -182,23 +183,11 @@ class ConnectionTestController {
         });
     }
 
-    private BrokerSettings sourceOf(BridgeSettings bridge) {
-        try {
-            return listener.sourceOf(bridge);
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
-        }
-    }
-
     private static Route way(Configuration configuration, BridgeSettings bridge, String topic) {
-        try {
-            return Route.of(configuration, topic, bridge.source().name()).stream()
-                    .filter(route -> route.bridge().equals(bridge.name()) && route.excludedBy() == null)
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalArgumentException("The topic does not match this bridge's filters"));
-        } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
-        }
+        return validating(() -> Route.of(configuration, topic, bridge.source().name())).stream()
+                .filter(route -> route.bridge().equals(bridge.name()) && route.excludedBy() == null)
+                .findFirst()
+                .orElseThrow(() -> badRequest("The topic does not match this bridge's filters"));
     }
 
     private BridgeSnapshot now(String bridge) {
@@ -250,8 +239,7 @@ class ConnectionTestController {
 
     private static ConnectionSettings session(BrokerSettings broker, ProtocolVersion version, String clientIdPrefix) {
         if (broker.address() == null) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "The server address refers to " + broker.server() + ", which is not set");
+            throw badRequest("The server address refers to " + broker.server() + ", which is not set");
         }
         return ConnectionSettings.ofPublisher(broker, version, clientIdPrefix + "test", Duration.ofMinutes(1));
     }

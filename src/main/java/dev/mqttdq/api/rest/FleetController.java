@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.fleet.Fleet;
 import dev.mqttdq.fleet.FleetView;
@@ -47,11 +48,10 @@ class FleetController {
                 Stream.of(Site.Status.values()).map(Site.Status::label).toList();
         List<String> wanted = status == null || status.isEmpty() ? statuses : status;
         if (!statuses.containsAll(wanted)) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "status must be one of " + String.join(", ", statuses));
+            throw badRequest("status must be one of " + String.join(", ", statuses));
         }
         if (limit != null && limit < 1) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "limit must be at least 1");
+            throw badRequest("limit must be at least 1");
         }
         FleetView view = fleet.view()
                 .orElseThrow(() -> new ResponseStatusException(
@@ -109,9 +109,7 @@ class FleetController {
         return Stream.of(SiteOrder.values())
                 .filter(order -> order.label().equals(sort.substring(descending ? 1 : 0)))
                 .findFirst()
-                .orElseThrow(() -> new ResponseStatusException(
-                        HttpStatus.BAD_REQUEST,
-                        Stream.of(SiteOrder.values())
+                .orElseThrow(() -> badRequest(Stream.of(SiteOrder.values())
                                 .map(SiteOrder::label)
                                 .collect(Collectors.joining(", ", "sort must be one of ", ", optionally after '-'"))))
                 .comparator(descending);

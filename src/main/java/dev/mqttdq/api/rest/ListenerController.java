@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.listener.MqttListener;
@@ -48,8 +49,7 @@ class ListenerController {
     ResponseEntity<Map<String, String>> hash(InputStream body) throws IOException {
         String password = passwordIn(body.readNBytes(MAX_BODY_BYTES));
         if (password.isEmpty() || password.getBytes(StandardCharsets.UTF_8).length > BCRYPT_MAX_BYTES) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "The password must have 1 to " + BCRYPT_MAX_BYTES + " bytes");
+            throw badRequest("The password must have 1 to " + BCRYPT_MAX_BYTES + " bytes");
         }
         return PluginApi.json(Map.of("hash", "{bcrypt}" + new BCryptPasswordEncoder().encode(password)));
     }
@@ -63,7 +63,7 @@ class ListenerController {
                     .orElse("");
         } catch (JacksonException e) {
             // The parser's message would quote the password.
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "Expected JSON with the text field password");
+            throw badRequest("Expected JSON with the text field password");
         }
     }
 }

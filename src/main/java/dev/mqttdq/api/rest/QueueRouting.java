@@ -137,7 +137,7 @@ public class QueueRouting extends OwnerRouting {
     }
 
     private JsonNode describe(String queue, HttpServletRequest request) {
-        return read(queue, "/queue?name=" + URLEncoder.encode(queue, StandardCharsets.UTF_8), request);
+        return read(queue, "/queue?name=" + PluginApi.encode(queue), request);
     }
 
     boolean hasOwner(String queue) {

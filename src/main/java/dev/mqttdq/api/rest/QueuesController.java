@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.Paging;
@@ -215,7 +216,7 @@ class QueuesController {
     private static boolean isDryRun(HttpServletRequest request) {
         String value = Objects.requireNonNullElse(request.getParameter("dry_run"), "false");
         if (!value.equals("true") && !value.equals("false")) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "dry_run must be true or false");
+            throw badRequest("dry_run must be true or false");
         }
         return value.equals("true");
     }
@@ -285,11 +286,11 @@ class QueuesController {
                 .filter(one -> one.label().equals(sort))
                 .findFirst()
                 .orElseThrow(
-                        () -> new ResponseStatusException(HttpStatus.BAD_REQUEST, "sort must be name, backlog or age"));
+                        () -> badRequest("sort must be name, backlog or age"));
         if (order != GroupQuery.Order.NAME) {
             // A ranking changes between two requests, so it has only one page.
             if (cursor != null) {
-                throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "cursor requires sort=name");
+                throw badRequest("cursor requires sort=name");
             }
             List<QueueGroups.Group> top =
                     queues.contents(name).groups(new GroupQuery("", search, order, paging.limit()));
@@ -393,16 +394,14 @@ class QueuesController {
                 return body;
             }
         } catch (JacksonException e) {
-            throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST,
-                    String.format(
+            throw badRequest(String.format(
                             Locale.ROOT,
                             "Invalid JSON at line %d, column %d",
                             e.getLocation().getLineNr(),
                             e.getLocation().getColumnNr()),
                     e);
         }
-        throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The body must be a JSON object");
+        throw badRequest("The body must be a JSON object");
     }
 
     private QueueView found(String name) {

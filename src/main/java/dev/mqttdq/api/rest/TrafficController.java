@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -127,7 +128,7 @@ class TrafficController {
 
         // Without a cluster secret, peers see the operator instead of the caller, so its rights are passed explicitly.
         String query = "/tail?local=true&payloads=%b&viewer=%b&cursor=%s&topic=%s"
-                .formatted(!redacted, readOnly, cursor, URLEncoder.encode(topic, StandardCharsets.UTF_8));
+                .formatted(!redacted, readOnly, cursor, PluginApi.encode(topic));
         PeerRequests.Responses others = askPeers(local, bridge, query, request);
         for (JsonNode body : others.bodies()) {
             TailResponse other = Responses.read(body, TailResponse.class);
@@ -153,10 +154,6 @@ class TrafficController {
                         .filter(body -> seen.add(body.path(INSTANCE).asString("")))
                         .toList(),
                 all.failed());
-    }
-
-    private static ResponseStatusException badRequest(String reason) {
-        return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason);
     }
 
     @ExceptionHandler

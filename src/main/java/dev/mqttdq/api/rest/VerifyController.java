@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import static dev.mqttdq.api.ApiErrors.badRequest;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.verify.Verifier;
@@ -45,7 +46,7 @@ class VerifyController {
             return PluginApi.json(verifier.verify(new Verifier.Request(
                     bridge, topic, messages, Duration.ofSeconds(timeout), observe, firstHop, qos0)));
         } catch (IllegalArgumentException e) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, e.getMessage(), e);
+            throw badRequest(e.getMessage(), e);
         } catch (Verifier.BusyException e) {
             throw new ResponseStatusException(HttpStatus.SERVICE_UNAVAILABLE, e.getMessage(), e);
         }
