@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import dev.mqttdq.response.messages.Imported;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.queues.placement.Instances.Request;
@@ -21,7 +22,7 @@ public final class Forwarding {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
     /** A part of an import, whose last line can be the largest storable message in Base64. */
-    private static final int MAX_IMPORT_BYTES = (4 << 20) + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
+    private static final int MAX_IMPORT_BYTES = Imported.MAX_PART_BYTES + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
 
     private Forwarding() {}
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.api.rest;
 
+import java.util.function.Supplier;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.config.Configuration;
@@ -116,7 +117,7 @@ final class LossForecast implements ConfigurationListener {
                         ofExclusions(present, next, candidate),
                         ofTopics(present, next),
                         ofDestination(present, next),
-                        ofDeadLetters(present, next),
+                        ofDeadLetters("Bridge " + name, "queue.dead_letter_bytes", present.queue().writtenDeadLetterBytes(), next.queue().writtenDeadLetterBytes(), () -> bridges.contents(name)),
                         ofCopies(present, next))
                 .flatMap(Optional::stream)
                 .toList();
@@ -306,28 +307,17 @@ final class LossForecast implements ConfigurationListener {
                 .map(finding -> finding + "; they are sent to " + destination);
     }
 
-    private Optional<String> ofDeadLetters(BridgeSettings bridge, BridgeSettings successor) {
-        String name = bridge.name();
-        StorageSettings present = bridge.queue();
-        StorageSettings next = successor.queue();
-        boolean automatic = next.hasAutomaticDeadLetterLimit();
-        long before = present.hasAutomaticDeadLetterLimit() ? Long.MAX_VALUE : present.deadLetterBytes();
-        boolean lowered =
-                next.writtenDeadLetterBytes() != present.writtenDeadLetterBytes() && next.deadLetterBytes() < before;
-        return new Consequence(
-                        "Bridge " + name,
-                        DROPS,
-                        DEAD_LETTERS,
-                        () -> bridges.contents(name).deadLetters().messages())
+    /** The limits are as written: negative for {@code auto}. */
+    private Optional<String> ofDeadLetters(
+            String subject, String setting, long present, long next, Supplier<QueueContents> contents) {
+        long limit = StorageSettings.deadLetterBytes(next);
+        String condition = next < 0 && !isOnKafka() ? ", once less than a third of the volume is free" : "";
+        return new Consequence(subject, DROPS, DEAD_LETTERS, () -> contents.get().deadLetters().messages())
                 .addIf(
-                        lowered,
-                        "queue.dead_letter_bytes" + conditionOf(automatic),
-                        stored -> stored.aboveRecordBytes(next.deadLetterBytes()))
+                        next != present && (present < 0 || limit < present),
+                        setting + condition,
+                        stored -> stored.aboveRecordBytes(limit))
                 .describe();
-    }
-
-    private String conditionOf(boolean automaticDeadLetterLimit) {
-        return automaticDeadLetterLimit && !isOnKafka() ? ", once less than a third of the volume is free" : "";
     }
 
     private Optional<String> ofCopies(BridgeSettings present, BridgeSettings next) {
@@ -409,20 +399,9 @@ final class LossForecast implements ConfigurationListener {
                 "limits.max_group_message_count",
                 stored -> stored.abovePerKey(
                         next.maxGroupMessages(), message -> Objects.requireNonNull(next.groupOf(message.topic()))));
-        boolean automatic = next.hasAutomaticDeadLetterLimit();
-        long before = present.hasAutomaticDeadLetterLimit() ? Long.MAX_VALUE : present.deadLetterBytes();
-        boolean lowered =
-                next.writtenDeadLetterBytes() != present.writtenDeadLetterBytes() && next.deadLetterBytes() < before;
-        Consequence letters = new Consequence(
-                        subject,
-                        DROPS,
-                        DEAD_LETTERS,
-                        () -> queues.contents(name).deadLetters().messages())
-                .addIf(
-                        lowered,
-                        "dead_letter_bytes" + conditionOf(automatic),
-                        stored -> stored.aboveRecordBytes(next.deadLetterBytes()));
-        return Stream.of(backlog.describe(), letters.describe())
+        Optional<String> letters = ofDeadLetters(
+                subject, "dead_letter_bytes", present.writtenDeadLetterBytes(), next.writtenDeadLetterBytes(), () -> queues.contents(name));
+        return Stream.of(backlog.describe(), letters)
                 .flatMap(Optional::stream)
                 .toList();
     }

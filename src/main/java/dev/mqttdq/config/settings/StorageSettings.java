@@ -80,7 +80,7 @@ public record StorageSettings(
     }
 
     /** @param written negative for {@code auto} */
-    static long deadLetterBytes(long written) {
+    public static long deadLetterBytes(long written) {
         return written < 0 ? GUARANTEED_DEAD_LETTER_BYTES : written;
     }
 
