@@ -123,7 +123,7 @@ final class CheckCommand implements Callable<Integer> {
         result.putPOJO("problems", problems);
         result.putPOJO("warnings", warnings.stream().map(Notice::text).toList());
         result.putPOJO("notes", notes);
-        terminal.out().println(Json.pretty(result));
+        terminal.printJson(result);
         return valid ? ExitCode.OK : ExitCode.INVALID;
     }
 

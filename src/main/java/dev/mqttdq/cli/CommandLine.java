@@ -57,7 +57,7 @@ public final class CommandLine {
     /** @param create loads the command's class only when it runs */
     private record Subcommand(String name, Function<Terminal, Object> create) {}
 
-    /** In the order of the help. The launcher in packaging/ lists those that only call the service. */
+    /** In the order of the help. LauncherCommandsTest copies those that only call the service into the launcher. */
     private static final List<Subcommand> SUBCOMMANDS = List.of(
             new Subcommand("check", terminal -> new CheckCommand(terminal)),
             new Subcommand("route", terminal -> new RouteCommand(terminal)),
@@ -168,12 +168,18 @@ public final class CommandLine {
             // Options belong to the command, wherever they were typed.
             Collections.rotate(ordered, -command);
         }
-        if (!ordered.isEmpty() && List.of("check", "route", "migrate").contains(ordered.get(0))) {
-            unwrapConfigOption(ordered);
-        }
         // Inspecting all subcommands would take longer than running one.
         List<Subcommand> named = ordered.isEmpty() ? List.of() : named(ordered.get(0));
-        return parser(named.isEmpty() ? SUBCOMMANDS : named).execute(ordered.toArray(String[]::new));
+        picocli.CommandLine parser = parser(named.isEmpty() ? SUBCOMMANDS : named);
+        if (!named.isEmpty() && readsFile(parser.getSubcommands().get(ordered.get(0)))) {
+            unwrapConfigOption(ordered);
+        }
+        return parser.execute(ordered.toArray(String[]::new));
+    }
+
+    private static boolean readsFile(picocli.@Nullable CommandLine command) {
+        return command != null && command.getCommandSpec().positionalParameters().stream()
+                .anyMatch(parameter -> parameter.paramLabel().equals("FILE"));
     }
 
     /** Lets a command's file be named as for the service. */
@@ -197,7 +203,7 @@ public final class CommandLine {
                 .toList();
     }
 
-    private picocli.CommandLine parser() {
+    picocli.CommandLine parser() {
         return parser(SUBCOMMANDS);
     }
 

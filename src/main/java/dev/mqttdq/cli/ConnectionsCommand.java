@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
@@ -17,9 +18,8 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "connections", description = "List the clients that are connected to the listener.")
-final class ConnectionsCommand implements Runnable {
+final class ConnectionsCommand extends ServiceCommand implements Runnable {
 
-    private final Terminal terminal;
 
     @Parameters(arity = "0..1", paramLabel = "TEXT", description = "Part of a user name or client ID.")
     String search = "";
@@ -30,25 +30,21 @@ final class ConnectionsCommand implements Runnable {
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     ConnectionsCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
     public void run() {
-        JsonNode body = address.client(terminal)
+        JsonNode body = service()
                 .get(ServiceClient.BRIDGE_API + "/listener?limit=" + limit + "&search=" + ServiceClient.encode(search));
         ListenerView listener = Responses.read(body, ListenerView.class);
         if (json) {
-            terminal.out().println(Json.pretty(body));
+            terminal.printJson(body);
         } else if (listener.port() != null) {
             print(listener);
         } else {
-            terminal.out()
-                    .println("The listener is closed: "
+            terminal.print("The listener is closed: "
                             + Objects.toString(listener.problem(), "it is disabled, or no bridge or queue uses it"));
         }
     }
@@ -62,14 +58,13 @@ final class ConnectionsCommand implements Runnable {
                         listener.connectionCount(),
                         listener.refusedPublishes());
         if (listener.problem() != null) {
-            terminal.out().println(Terminal.printable("Problem: " + listener.problem()));
+            terminal.print("Problem: " + listener.problem());
         }
         ListenerView.LastRefusal refusal = listener.lastRefusal();
         if (refusal != null) {
             String user = refusal.username() == null ? "" : " (user " + refusal.username() + ")";
-            terminal.out()
-                    .println(Terminal.printable(
-                            "Last refusal: " + refusal.clientid() + user + ", " + describe(refusal)));
+            terminal.print(
+                            "Last refusal: " + refusal.clientid() + user + ", " + describe(refusal));
         }
         terminal.out().println();
         terminal.table(

@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Json;
@@ -24,9 +25,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "diagnostics", description = "Save an archive for a bug report.")
-final class DiagnosticsCommand implements Runnable {
+final class DiagnosticsCommand extends ServiceCommand implements Runnable {
 
-    private final Terminal terminal;
 
     @Option(
             names = {"-o", "--output"},
@@ -38,11 +38,8 @@ final class DiagnosticsCommand implements Runnable {
     @Option(names = "--json", description = "Print the file's name and contents as JSON.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     DiagnosticsCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -55,7 +52,7 @@ final class DiagnosticsCommand implements Runnable {
         byte[] archive;
         List<String> parts = new ArrayList<>();
         // Read completely first, so that a failure leaves no damaged file.
-        try (InputStream response = address.client(terminal).open(ServiceClient.BRIDGE_API + "/diagnostics", null)) {
+        try (InputStream response = service().open(ServiceClient.BRIDGE_API + "/diagnostics", null)) {
             archive = response.readAllBytes();
             try (ZipInputStream zip = new ZipInputStream(new ByteArrayInputStream(archive))) {
                 for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -69,9 +66,9 @@ final class DiagnosticsCommand implements Runnable {
         if (json) {
             ObjectNode result = Json.object().put("file", file.toString()).put("bytes", archive.length);
             parts.forEach(result.putArray("contents")::add);
-            terminal.out().println(Json.pretty(result));
+            terminal.printJson(result);
         } else {
-            terminal.out().println("Wrote " + file + ": " + String.join(", ", parts));
+            terminal.print("Wrote " + file + ": " + String.join(", ", parts));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.Responses;
@@ -11,9 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "disconnect", description = "Close a client's connection to the listener, at any instance.")
-final class DisconnectCommand implements Runnable {
+final class DisconnectCommand extends ServiceCommand implements Runnable {
 
-    private final Terminal terminal;
 
     @Parameters(paramLabel = "CLIENT", description = "Its client ID.")
     String clientId = "";
@@ -22,11 +22,8 @@ final class DisconnectCommand implements Runnable {
     @Nullable
     String username;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     DisconnectCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -35,12 +32,11 @@ final class DisconnectCommand implements Runnable {
         if (username != null) {
             path += "&username=" + ServiceClient.encode(username);
         }
-        ClientList closed = Responses.read(address.client(terminal).send("DELETE", path, null), ClientList.class);
+        ClientList closed = Responses.read(service().send("DELETE", path, null), ClientList.class);
         terminal.warnOfFailedNodes(closed.failedNodes());
         for (ClientList.Client client : closed.data()) {
-            terminal.out()
-                    .println(Terminal.printable("Disconnected " + client.clientid() + " (" + client.address()
-                            + ") from " + client.node() + "."));
+            terminal.print("Disconnected " + client.clientid() + " (" + client.address()
+                            + ") from " + client.node() + ".");
         }
     }
 }

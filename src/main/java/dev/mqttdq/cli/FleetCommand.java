@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
@@ -20,9 +21,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "fleet", description = "List the sites that a service monitors, worst first.")
-final class FleetCommand implements Callable<Integer> {
+final class FleetCommand extends ServiceCommand implements Callable<Integer> {
 
-    private final Terminal terminal;
 
     @Option(
             names = "--status",
@@ -55,17 +55,14 @@ final class FleetCommand implements Callable<Integer> {
     @Nullable
     String remove;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     FleetCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
     public Integer call() {
         if (remove != null) {
-            address.client(terminal)
+            service()
                     .send("DELETE", ServiceClient.BRIDGE_API + "/fleet?name=" + ServiceClient.encode(remove), null);
             terminal.out()
                     .println(
@@ -75,34 +72,32 @@ final class FleetCommand implements Callable<Integer> {
                                     : "Removed site " + remove + ".");
             return ExitCode.OK;
         }
-        JsonNode body = address.client(terminal)
+        JsonNode body = service()
                 .get(ServiceClient.BRIDGE_API + "/fleet?limit=" + limit + "&status=" + ServiceClient.encode(status)
                         + "&search=" + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort));
         FleetResponse fleet = Responses.read(body, FleetResponse.class);
         if (json) {
-            terminal.out().println(Json.pretty(body));
+            terminal.printJson(body);
         } else {
             print(fleet);
         }
         if (fleet.problem() != null) {
-            terminal.err().println("warning: the list may be outdated: " + Terminal.printable(fleet.problem()));
+            terminal.warn("the list may be outdated: " + fleet.problem());
             return ExitCode.REMAINS;
         }
         return ExitCode.OK;
     }
 
     private void print(FleetResponse fleet) {
-        terminal.out()
-                .println("Sites: "
+        terminal.print("Sites: "
                         + fleet.counts().entrySet().stream()
                                 .map(count -> count.getValue() + " " + count.getKey())
                                 .collect(Collectors.joining(", ")));
         if (fleet.lastSkipped() != null) {
             long skipped =
                     fleet.skipped().values().stream().mapToLong(Long::longValue).sum();
-            terminal.out()
-                    .println("Skipped messages: " + skipped + ", the last on "
-                            + Terminal.printable(fleet.lastSkipped()));
+            terminal.print("Skipped messages: " + skipped + ", the last on "
+                            + fleet.lastSkipped());
         }
         terminal.out().println();
 

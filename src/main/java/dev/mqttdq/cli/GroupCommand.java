@@ -46,23 +46,22 @@ final class GroupCommand implements Runnable {
     public void run() {
         JsonNode response = options.address
                 .client(terminal)
-                .get(ServiceClient.API + "/queue/" + ServiceClient.encode(queue) + "/group?group="
+                .get(ServiceClient.queuePath(queue) + "/group?group="
                         + ServiceClient.encode(group));
         GroupView view = Responses.read(response, GroupView.class);
         if (options.json) {
-            terminal.out().println(Json.pretty(response));
+            terminal.printJson(response);
         } else {
             print(view);
         }
-        view.warnings().forEach(warning -> terminal.err().println(Terminal.printable("warning: " + warning)));
+        view.warnings().forEach(terminal::warn);
     }
 
     private void print(GroupView view) {
-        terminal.out()
-                .println(Terminal.printable("Group: " + view.group() + ". Backlog: " + view.backlog() + ". Consumers: "
-                        + view.consumers() + "."));
+        terminal.print("Group: " + view.group() + ". Backlog: " + view.backlog() + ". Consumers: "
+                        + view.consumers() + ".");
         if (view.queueProblem() != null) {
-            terminal.out().println(Terminal.printable("Problem of the queue: " + view.queueProblem()));
+            terminal.print("Problem of the queue: " + view.queueProblem());
         }
         if (view.activity() != null) {
             printActivity(view.activity());
@@ -119,8 +118,7 @@ final class GroupCommand implements Runnable {
     private void printActivity(ClientActivity activity) {
         Instant login = activity.lastLogin();
         Instant disconnect = activity.lastDisconnect();
-        terminal.out()
-                .println("Last login: " + (login == null ? "none on record" : time(login))
+        terminal.print("Last login: " + (login == null ? "none on record" : time(login))
                         + (disconnect == null ? "" : ". Last disconnect: " + time(disconnect)) + ".");
         section(
                 "Refusals",
@@ -147,9 +145,9 @@ final class GroupCommand implements Runnable {
     private <T> void section(String title, List<String> columns, List<T> items, Function<T, List<String>> row) {
         terminal.out().println();
         if (items.isEmpty()) {
-            terminal.out().println(title + ": none");
+            terminal.print(title + ": none");
         } else {
-            terminal.out().println(title + ":");
+            terminal.print(title + ":");
             terminal.table(columns, items.stream().map(row));
         }
     }

@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
@@ -9,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Pauses or resumes delivery from a bridge or message queue. */
-abstract class PauseCommand implements Runnable {
+abstract class PauseCommand extends ServiceCommand implements Runnable {
 
     @Command(name = "pause", description = "Pause delivery from a bridge or queue.")
     static final class Pause extends PauseCommand {
@@ -25,7 +26,6 @@ abstract class PauseCommand implements Runnable {
         }
     }
 
-    private final Terminal terminal;
     private final boolean paused;
 
     @Mixin
@@ -34,24 +34,21 @@ abstract class PauseCommand implements Runnable {
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     private PauseCommand(Terminal terminal, boolean paused) {
-        this.terminal = terminal;
+        super(terminal);
         this.paused = paused;
     }
 
     @Override
     public void run() {
-        ServiceClient service = address.client(terminal);
+        ServiceClient service = service();
         service.post(target.path(service) + (paused ? "/pause" : "/resume"), "");
         String kind = target.isQueue(service) ? "queue" : "bridge";
         String name = target.name();
         if (json) {
-            terminal.out().println(Json.pretty(Json.object().put(kind, name).put("paused", paused)));
+            terminal.printJson(Json.object().put(kind, name).put("paused", paused));
         } else {
-            terminal.out().println((paused ? "Paused " : "Resumed ") + kind + " " + name + ".");
+            terminal.print((paused ? "Paused " : "Resumed ") + kind + " " + name + ".");
         }
     }
 }

@@ -45,10 +45,6 @@ final class QueuesCommand {
         this.terminal = terminal;
     }
 
-    static ArrayNode all(ServiceClient service, Terminal terminal) {
-        return QueueList.read(service, terminal);
-    }
-
     static QueueStats stats(JsonNode queue) {
         return Responses.read(queue.path("stats"), QueueStats.class);
     }
@@ -72,9 +68,9 @@ final class QueuesCommand {
 
     @Command(name = "list", description = "List the queues.")
     void list(@Mixin Options options) {
-        ArrayNode queues = all(options.address.client(terminal), terminal);
+        ArrayNode queues = QueueList.read(options.address.client(terminal), terminal);
         if (options.json) {
-            terminal.out().println(Json.pretty(queues));
+            terminal.printJson(queues);
         } else {
             table(queues, terminal);
         }
@@ -84,7 +80,7 @@ final class QueuesCommand {
     void show(@Parameters(paramLabel = "NAME", description = NAME) String name, @Mixin Options options) {
         JsonNode queue = options.address.client(terminal).get(path(name));
         if (options.json) {
-            terminal.out().println(Json.pretty(queue));
+            terminal.printJson(queue);
         } else {
             terminal.table(List.of("FIELD", "VALUE"), fields("", queue));
         }
@@ -124,13 +120,13 @@ final class QueuesCommand {
             @Option(names = "--cursor", paramLabel = "CURSOR", description = "Continue an earlier listing.") @Nullable
                     String cursor,
             @Mixin Options options) {
-        String path = ServiceClient.API + "/queue/" + ServiceClient.encode(name) + "/groups?limit=" + limit + "&search="
+        String path = ServiceClient.queuePath(name) + "/groups?limit=" + limit + "&search="
                 + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort);
         JsonNode response = options.address
                 .client(terminal)
                 .get(cursor == null ? path : path + "&cursor=" + ServiceClient.encode(cursor));
         if (options.json) {
-            terminal.out().println(Json.pretty(response));
+            terminal.printJson(response);
             return;
         }
         QueueGroups page = Responses.read(response, QueueGroups.class);
@@ -143,8 +139,7 @@ final class QueuesCommand {
                                 Formats.age(group.oldestAgeMs()),
                                 group.consumers())));
         if (page.meta().hasnext()) {
-            terminal.err()
-                    .println("More groups follow. Continue with --cursor="
+            terminal.inform("More groups follow. Continue with --cursor="
                             + page.meta().cursor());
         }
     }
@@ -203,7 +198,7 @@ final class QueuesCommand {
             @Parameters(index = "1", paramLabel = "NEW", description = "Its new name.") String to,
             @Mixin Options options) {
         String path =
-                ServiceClient.API + "/queue/" + ServiceClient.encode(name) + "/rename?to=" + ServiceClient.encode(to);
+                ServiceClient.queuePath(name) + "/rename?to=" + ServiceClient.encode(to);
         report(options, options.address.client(terminal).post(path, ""), "Renamed queue " + name + " to " + to);
     }
 
@@ -225,7 +220,7 @@ final class QueuesCommand {
     private static boolean hasDeadLetters(ServiceClient service, String name) {
         // A name with a slash cannot be part of a path.
         return !name.contains("/")
-                && !service.get(ServiceClient.API + "/queue/" + ServiceClient.encode(name)
+                && !service.get(ServiceClient.queuePath(name)
                                 + "/messages?state=dead&limit=1")
                         .path("messages")
                         .isEmpty();
@@ -236,7 +231,7 @@ final class QueuesCommand {
     }
 
     private void report(Options options, JsonNode result, String summary) {
-        result.path("warnings").forEach(warning -> terminal.err().println("warning: " + warning.asString()));
+        result.path("warnings").forEach(warning -> terminal.warn(warning.asString()));
         terminal.out().println(options.json ? Json.pretty(result) : summary + ".");
     }
 }

@@ -1,5 +1,8 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.Polling;
+import java.time.Duration;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
@@ -22,17 +25,13 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "replay", description = "Send a bridge's delivered messages again.")
-final class ReplayCommand implements Callable<Integer> {
+final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
 
-    private static final long POLL_MILLIS = 250;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final int POLLS_PER_LINE = 8;
     private static final String ENDED =
             "The replay has ended, because the bridge was restarted, reconfigured or moved. Start it again.";
 
-    private final Terminal terminal;
-
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
 
     @Mixin
     TimeRange range = new TimeRange();
@@ -53,7 +52,7 @@ final class ReplayCommand implements Callable<Integer> {
     boolean json;
 
     ReplayCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -61,8 +60,8 @@ final class ReplayCommand implements Callable<Integer> {
         if (cancel ? range.isSet() || dryRun : range.from == null) {
             throw new CommandFailure(ExitCode.USAGE, "Specify either --from or --cancel.");
         }
-        ServiceClient service = address.client(terminal);
-        String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/replay";
+        ServiceClient service = service();
+        String path = ServiceClient.bridgePath(bridge) + "/replay";
         if (cancel) {
             report(service.send("DELETE", path, null));
             return ExitCode.OK;
@@ -77,8 +76,7 @@ final class ReplayCommand implements Callable<Integer> {
                                     ? Json.pretty(body)
                                     : "A replay would send " + describe(size.messages(), size.bytes()) + ".");
             if (size.incompleteBefore() != null) {
-                terminal.err()
-                        .println("warning: not all messages that were delivered before " + size.incompleteBefore()
+                terminal.warn("not all messages that were delivered before " + size.incompleteBefore()
                                 + " are kept.");
             }
             describeKept(service.get(path));
@@ -95,17 +93,15 @@ final class ReplayCommand implements Callable<Integer> {
 
     private void describeKept(JsonNode body) {
         ReplayStatus status = Responses.read(body, ReplayStatus.class);
-        terminal.err()
-                .println(
-                        status.keptSince() != null
+        terminal.inform(status.keptSince() != null
                                 ? status.keptMessages() + " messages are kept since " + status.keptSince() + "."
                                 : "No messages are kept.");
         long skipped = status.notKept();
         if (skipped > 0) {
-            terminal.err().println("warning: " + skipped + " delivered messages got no copy.");
+            terminal.warn(skipped + " delivered messages got no copy.");
         }
         if (status.problem() != null) {
-            terminal.err().println("warning: " + Printable.of(status.problem()));
+            terminal.warn(Printable.of(status.problem()));
         }
     }
 
@@ -126,9 +122,7 @@ final class ReplayCommand implements Callable<Integer> {
         Replay replay = replay(status);
         boolean announced = false;
         for (int polls = 1; replay.state().matches("counting|sending"); polls++) {
-            new CompletableFuture<Boolean>()
-                    .completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS)
-                    .join();
+            Polling.pause(POLL_INTERVAL);
             status = service.get(path);
             replay = replay(status);
             if (!replay.from().equals(replay(started).from())) {
@@ -136,11 +130,10 @@ final class ReplayCommand implements Callable<Integer> {
             }
             if (!announced && !replay.state().equals("counting")) {
                 announced = true;
-                terminal.err()
-                        .println("Replaying " + describe(replay.messages(), replay.bytes())
+                terminal.inform("Replaying " + describe(replay.messages(), replay.bytes())
                                 + ". To stop, run this command with --cancel.");
             } else if (announced && polls % POLLS_PER_LINE == 0) {
-                terminal.err().println("Replaying: " + replay.sent() + " of " + replay.messages() + reason(replay));
+                terminal.inform("Replaying: " + replay.sent() + " of " + replay.messages() + reason(replay));
             }
         }
         return status;
@@ -155,13 +148,12 @@ final class ReplayCommand implements Callable<Integer> {
         if (json) {
             terminal.out().println(replay == null ? "null" : Json.pretty(body.path("replay")));
         } else if (replay == null) {
-            terminal.out().println("No replay is active.");
+            terminal.print("No replay is active.");
         } else {
             String state = replay.state();
 
             String delivered = state.equals("done") ? "" : ", " + replay.delivered() + " delivered";
-            terminal.out()
-                    .println("Replay " + state + ": sent " + replay.sent() + " of " + replay.messages() + " messages"
+            terminal.print("Replay " + state + ": sent " + replay.sent() + " of " + replay.messages() + " messages"
                             + delivered + reason(replay) + ".");
         }
     }

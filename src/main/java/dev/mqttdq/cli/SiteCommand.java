@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
@@ -39,15 +40,13 @@ final class SiteCommand {
     private void answer(ServiceClient service, String answer, String summary) {
         SiteNames names =
                 Responses.read(service.post(ServiceClient.BRIDGE_API + "/site/" + answer, ""), SiteNames.class);
-        terminal.out().println(Terminal.printable(summary.formatted(names.node(), names.formerNode())));
-        for (JsonNode queue : QueuesCommand.all(service, terminal)) {
+        terminal.print(summary.formatted(names.node(), names.formerNode()));
+        for (JsonNode queue : QueueList.read(service, terminal)) {
             String filter = queue.path("topic_filter").asString();
             if (("/" + filter + "/").contains("/" + names.formerNode() + "/")) {
-                terminal.out()
-                        .println(
-                                Terminal.printable(
+                terminal.print(
                                         "Queue " + queue.path("name").asString() + " still subscribes to " + filter
-                                                + ". To make it follow the site, declare it with ${node} in its topic_filter."));
+                                                + ". To make it follow the site, declare it with ${node} in its topic_filter.");
             }
         }
     }
@@ -64,7 +63,7 @@ final class SiteCommand {
                     "orphaned queue " + orphan.path("bridge").asString(),
                     orphan.path("messages").asString("unknown")));
         }
-        for (JsonNode queue : QueuesCommand.all(service, terminal)) {
+        for (JsonNode queue : QueueList.read(service, terminal)) {
             addRow(
                     rows,
                     "queue " + queue.path("name").asString(),

@@ -1,5 +1,7 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.QueueList;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
@@ -29,29 +31,25 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "status", description = "Show the bridges and queues of a running service.")
-final class StatusCommand implements Callable<Integer> {
+final class StatusCommand extends ServiceCommand implements Callable<Integer> {
 
-    private final Terminal terminal;
-
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
 
     @Option(names = "--json", description = "Print JSON instead of tables.")
     boolean json;
 
     StatusCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
     public Integer call() {
-        ServiceClient service = address.client(terminal);
+        ServiceClient service = service();
         ObjectNode body = (ObjectNode) service.get(ServiceClient.BRIDGE_API + "/status");
         StatusResponse status = Responses.read(body, StatusResponse.class);
         JsonNode overview = service.get(ServiceClient.BRIDGE_API + "/bridges");
         JsonNode bridges = overview.path("bridges");
         ArrayNode orphans = orphansWithMessages(service, overview.path("orphans"));
-        JsonNode queues = QueuesCommand.all(service, terminal);
+        JsonNode queues = QueueList.read(service, terminal);
         // The API's status covers only bridges.
         boolean ok = status.status().equals("ok")
                 && status.configProblems().isEmpty()
@@ -59,13 +57,12 @@ final class StatusCommand implements Callable<Integer> {
                         .allMatch(queue -> QueuesCommand.stats(queue).problem() == null);
         String overall = ok ? "ok" : "degraded";
         if (json) {
-            terminal.out()
-                    .println(Json.pretty(body.put("status", overall)
+            terminal.printJson(body.put("status", overall)
                             .set("bridges", bridges)
                             .set("queues", queues)
-                            .set("orphans", orphans)));
+                            .set("orphans", orphans));
         } else {
-            terminal.out().println("Status: " + overall);
+            terminal.print("Status: " + overall);
             print(status, Responses.readAll(bridges, BridgeSummary.class), queues);
             printOrphans(orphans);
         }
@@ -107,10 +104,10 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private void print(StatusResponse status, List<BridgeSummary> bridges, JsonNode queues) {
-        status.configProblems().forEach(problem -> terminal.out().println("Configuration rejected: " + problem));
-        status.configWarnings().forEach(warning -> terminal.out().println("Warning: " + warning));
+        status.configProblems().forEach(problem -> terminal.print("Configuration rejected: " + problem));
+        status.configWarnings().forEach(warning -> terminal.print("Warning: " + warning));
         for (FailedNode node : status.cluster().failedNodes()) {
-            terminal.out().println("Unreachable node: " + node.node() + ": " + node.reason());
+            terminal.print("Unreachable node: " + node.node() + ": " + node.reason());
         }
         terminal.out().println();
         terminal.table(
@@ -175,7 +172,7 @@ final class StatusCommand implements Callable<Integer> {
                             .add(bridge.name()));
         }
         bridgesByNote.forEach(
-                (note, names) -> terminal.out().println("Note on " + String.join(", ", names) + ": " + note));
+                (note, names) -> terminal.print("Note on " + String.join(", ", names) + ": " + note));
     }
 
     /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */

@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Json;
@@ -19,11 +20,10 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "tail", description = "Print a bridge's messages as they are delivered.")
-final class TailCommand implements Runnable {
+final class TailCommand extends ServiceCommand implements Runnable {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    private final Terminal terminal;
 
     @Parameters(paramLabel = "BRIDGE", description = "Name of the bridge.")
     String bridge = "";
@@ -37,11 +37,8 @@ final class TailCommand implements Runnable {
     @Option(names = "--json", description = "Print one JSON object per line.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     TailCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -49,8 +46,8 @@ final class TailCommand implements Runnable {
         if (count < 1) {
             throw new CommandFailure(ExitCode.USAGE, "--count must be at least 1.");
         }
-        ServiceClient service = address.client(terminal);
-        String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/tail?topic="
+        ServiceClient service = service();
+        String path = ServiceClient.bridgePath(bridge) + "/tail?topic="
                 + ServiceClient.encode(topic) + "&cursor=";
         String cursor = "";
         List<FailedNode> failed = List.of();
@@ -82,12 +79,11 @@ final class TailCommand implements Runnable {
     private void reportMissed(TailResponse page) {
         long missed = page.missed();
         if (missed > 0) {
-            terminal.err()
-                    .println("warning: missed " + missed
+            terminal.warn("missed " + missed
                             + " messages, because the bridge is faster than this viewer. Narrow --topic.");
         }
         if (page.gap()) {
-            terminal.err().println("warning: the tail was interrupted, so an unknown number of messages is missing.");
+            terminal.warn("the tail was interrupted, so an unknown number of messages is missing.");
         }
     }
 

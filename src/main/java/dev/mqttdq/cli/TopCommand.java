@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
@@ -23,12 +24,11 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "top", description = "List the topics that make up most of a bridge's traffic.")
-final class TopCommand implements Runnable {
+final class TopCommand extends ServiceCommand implements Runnable {
 
     /** Each request keeps the service counting for another minute. */
     private static final long POLL_SECONDS = 20;
 
-    private final Terminal terminal;
 
     @Parameters(
             arity = "0..1",
@@ -53,11 +53,8 @@ final class TopCommand implements Runnable {
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     TopCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -65,17 +62,14 @@ final class TopCommand implements Runnable {
         if (seconds < 0) {
             throw new CommandFailure(ExitCode.USAGE, "--seconds must not be negative.");
         }
-        ServiceClient service = address.client(terminal);
-        String path = ServiceClient.BRIDGE_API + "/bridges/"
-                + ServiceClient.encode(bridge != null ? bridge : onlyBridge(service)) + "/top?limit=" + limit + "&by="
+        ServiceClient service = service();
+        String path = ServiceClient.bridgePath(bridge != null ? bridge : onlyBridge(service)) + "/top?limit=" + limit + "&by="
                 + ServiceClient.encode(by);
         JsonNode body = service.get(path);
         TopResponse top = Responses.read(body, TopResponse.class);
         long remaining = top.continuous() ? 0 : seconds - top.seconds();
         if (remaining > 0) {
-            terminal.err()
-                    .println(
-                            "Counting for " + remaining + " s. Set traffic.count_topics = true to count all the time.");
+            terminal.inform("Counting for " + remaining + " s. Set traffic.count_topics = true to count all the time.");
         }
         for (; remaining > 0; remaining -= POLL_SECONDS) {
             Polling.pause(Duration.ofSeconds(Math.min(remaining, POLL_SECONDS)));
@@ -84,7 +78,7 @@ final class TopCommand implements Runnable {
         }
         terminal.warnOfFailedNodes(top.failedNodes());
         if (json) {
-            terminal.out().println(Json.pretty(body));
+            terminal.printJson(body);
         } else {
             print(top.counts(), Math.max(1, top.seconds()));
         }

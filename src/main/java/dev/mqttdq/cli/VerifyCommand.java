@@ -1,5 +1,6 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
@@ -24,9 +25,8 @@ import tools.jackson.databind.JsonNode;
         description = "Send test messages through a running bridge and check their arrival.",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:Verified", "1:Failed", "3:Acknowledged, not verified"})
-final class VerifyCommand implements Callable<Integer> {
+final class VerifyCommand extends ServiceCommand implements Callable<Integer> {
 
-    private final Terminal terminal;
 
     @Parameters(index = "0", paramLabel = "BRIDGE", description = "Name of the bridge.")
     String bridge = "";
@@ -65,22 +65,19 @@ final class VerifyCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
 
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
-
     VerifyCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
     public Integer call() {
-        String path = "/bridges/" + ServiceClient.encode(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
+        String path = ServiceClient.bridgePath(bridge) + "/verify?topic=" + ServiceClient.encode(topic)
                 + (count == null ? "" : "&count=" + count) + (firstHop ? "&first_hop=true" : "") + "&timeout_s="
                 + timeout + "&observe=" + !unobserved + (withoutQos0 ? "&qos0=false" : "");
-        JsonNode body = address.client(terminal).post(ServiceClient.BRIDGE_API + path, "");
+        JsonNode body = service().post(path, "");
         Verification result = Responses.read(body, Verification.class);
         if (json) {
-            terminal.out().println(Json.pretty(body));
+            terminal.printJson(body);
         } else {
             print(result);
         }
@@ -98,13 +95,13 @@ final class VerifyCommand implements Callable<Integer> {
             case FAILED -> "Failed";
         };
         if (firstHop) {
-            terminal.out().println(outcome + ": first hop of " + bridge);
+            terminal.print(outcome + ": first hop of " + bridge);
             terminal.table(
                     List.of("QOS", "SENT", "KEPT"),
                     Objects.requireNonNull(result.firstHop()).stream()
                             .map(row -> Formats.cells(row.qos(), row.sent(), row.kept())));
         } else {
-            terminal.out().println(outcome + ": " + topic + " -> " + result.remoteTopic());
+            terminal.print(outcome + ": " + topic + " -> " + result.remoteTopic());
             terminal.table(
                     List.of("SENT", "DELIVERED", "MISSING", "DUPLICATES", "MEDIAN MS", "MAX MS"),
                     Stream.of(Formats.cells(
@@ -116,7 +113,7 @@ final class VerifyCommand implements Callable<Integer> {
                             result.maxLatencyMs())));
         }
         if (result.reason() != null) {
-            terminal.out().println(result.reason());
+            terminal.print(result.reason());
         }
     }
 }

@@ -77,8 +77,7 @@ final class ExportCommand implements Runnable {
         if (remove) {
             remove(service, query);
         } else if (range.isSet() && !dead) {
-            terminal.err()
-                    .println("These are the queued messages of the period. --dead and --delivered select others.");
+            terminal.inform("These are the queued messages of the period. --dead and --delivered select others.");
         }
     }
 
@@ -97,7 +96,7 @@ final class ExportCommand implements Runnable {
                             + consequence,
                     e);
         }
-        terminal.err().println("Exported " + exported + " messages" + (output == null ? "." : " to " + output + "."));
+        terminal.inform("Exported " + exported + " messages" + (output == null ? "." : " to " + output + "."));
     }
 
     private void copy(ServiceClient service, String path, OutputStream out) throws IOException {
@@ -139,9 +138,9 @@ final class ExportCommand implements Runnable {
                             + " of its messages were removed. The others may also be delivered from here.",
                     e);
         }
-        terminal.out().println("Removed " + removed + " of " + exported + " messages.");
+        terminal.print("Removed " + removed + " of " + exported + " messages.");
         if (removed < exported) {
-            terminal.err().println("The others were in flight, or had left the queue. An import may duplicate them.");
+            terminal.inform("The others were in flight, or had left the queue. An import may duplicate them.");
         }
     }
 

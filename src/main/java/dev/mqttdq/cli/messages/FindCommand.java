@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.messages;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
@@ -18,12 +19,8 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "find", description = "Search the backlog, the dead letters and the kept messages, oldest first.")
-final class FindCommand implements Callable<Integer> {
+final class FindCommand extends ServiceCommand implements Callable<Integer> {
 
-    private final Terminal terminal;
-
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
 
     @Parameters(
             index = "0",
@@ -52,7 +49,7 @@ final class FindCommand implements Callable<Integer> {
     private boolean incomplete;
 
     FindCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -60,7 +57,7 @@ final class FindCommand implements Callable<Integer> {
         MessagePrinter printer = new MessagePrinter(terminal, output, MessagePrinter.Columns.FIND);
         String contains = text == null ? "" : "&contains=" + ServiceClient.encode(text);
         String search = "/messages" + range.query(topic) + "&state=all" + contains;
-        ServiceClient service = address.client(terminal);
+        ServiceClient service = service();
         if (name != null) {
             printer.search(service, BridgeOrQueue.named(name, queue).path(service) + search, null);
         } else {
@@ -105,6 +102,6 @@ final class FindCommand implements Callable<Integer> {
 
     private void skip(String label, String reason) {
         incomplete = true;
-        terminal.err().println(Terminal.printable("warning: " + label + " was not searched. " + reason));
+        terminal.warn(label + " was not searched. " + reason);
     }
 }

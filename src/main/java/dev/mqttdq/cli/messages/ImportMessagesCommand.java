@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.messages;
 
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.Confirmation;
@@ -26,15 +27,11 @@ import picocli.CommandLine.Parameters;
 
 /** Sends the file twice, in parts: the service first checks all of them, and then stores them. */
 @Command(name = "import", description = "Store the messages of an export in a bridge or queue.")
-final class ImportMessagesCommand implements Callable<Integer> {
+final class ImportMessagesCommand extends ServiceCommand implements Callable<Integer> {
 
     /** Live messages wait while a part is written, and an interruption duplicates up to one part. */
     private static final int PART_BYTES = Imported.MAX_PART_BYTES / 4;
 
-    private final Terminal terminal;
-
-    @Mixin
-    ServiceClient.Address address = new ServiceClient.Address();
 
     @Mixin
     BridgeOrQueue target = new BridgeOrQueue();
@@ -60,7 +57,7 @@ final class ImportMessagesCommand implements Callable<Integer> {
     private volatile long nextLine;
 
     ImportMessagesCommand(Terminal terminal) {
-        this.terminal = terminal;
+        super(terminal);
     }
 
     @Override
@@ -72,7 +69,7 @@ final class ImportMessagesCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.INVALID, file + " does not exist, or is no regular file that can be read twice.");
         }
-        ServiceClient service = address.client(terminal);
+        ServiceClient service = service();
         String path = target.path(service) + "/messages/import?first_line=";
         check(service, path);
         if (messages == 0) {
@@ -81,12 +78,12 @@ final class ImportMessagesCommand implements Callable<Integer> {
         }
         warnOfOtherTopics();
         store(service, path);
-        terminal.out().println("Imported " + imported + " of " + messages + " messages.");
+        terminal.print("Imported " + imported + " of " + messages + " messages.");
         if (imported + expired + outdated != messages) {
             throw new CommandFailure(ExitCode.INVALID, file + " has changed during the import.");
         }
         if (expired + outdated > 0) {
-            terminal.err().println(skipped());
+            terminal.inform(skipped());
             return ExitCode.REMAINS;
         }
         return ExitCode.OK;
@@ -118,10 +115,9 @@ final class ImportMessagesCommand implements Callable<Integer> {
             return;
         }
         String origin = origins.isEmpty() ? "their own bridge" : String.join(", ", origins);
-        terminal.err()
-                .println(Terminal.printable("warning: " + target.name() + " would publish " + otherTopics + " of "
+        terminal.warn(target.name() + " would publish " + otherTopics + " of "
                         + messages + " messages under other topics than " + origin + ": " + topicExample
-                        + ". Check its remote_topic and strip_prefix."));
+                        + ". Check its remote_topic and strip_prefix.");
         if (!yes && Confirmation.isPossible(terminal)) {
             Confirmation.require(terminal, "Import them anyway?");
         }
@@ -129,15 +125,14 @@ final class ImportMessagesCommand implements Callable<Integer> {
 
     private void store(ServiceClient service, String path) {
         nextLine = fromLine;
-        Thread onSignal = new Thread(() -> terminal.err().println("Interrupted. " + continuation()), "import-signal");
+        Thread onSignal = new Thread(() -> terminal.inform("Interrupted. " + continuation()), "import-signal");
         Runtime.getRuntime().addShutdownHook(onSignal);
         try {
             forEachPart(part -> {
                 nextLine = part.firstLine();
                 // With the line, this also helps after a kill or a power failure of this command.
                 if (nextLine > fromLine) {
-                    terminal.err()
-                            .println("Importing: " + imported + " of " + messages + " messages, next line " + nextLine);
+                    terminal.inform("Importing: " + imported + " of " + messages + " messages, next line " + nextLine);
                 }
                 Imported result = send(service, path + part.firstLine(), part);
                 imported += result.imported();

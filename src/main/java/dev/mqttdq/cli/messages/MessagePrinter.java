@@ -107,17 +107,16 @@ final class MessagePrinter {
     void finish() {
         if (output.json) {
             shown.stream().findFirst().map(MessagePrinter::read).ifPresent(terminal::warnIfRedacted);
-            terminal.out()
-                    .println(Json.pretty(JsonNodeFactory.instance.arrayNode().addAll(shown)));
+            terminal.printJson(JsonNodeFactory.instance.arrayNode().addAll(shown));
         } else if (found == 0) {
             printRows(List.of());
         }
         if (found > output.limit) {
-            terminal.err().println("More messages match. Raise --limit, or use 'messages export'.");
+            terminal.inform("More messages match. Raise --limit, or use 'messages export'.");
         }
         if (found == 0 && columns == Columns.FIND) {
-            terminal.err().println("No stored message matches.");
-            hints.forEach(hint -> terminal.err().println(Terminal.printable(hint)));
+            terminal.inform("No stored message matches.");
+            hints.forEach(terminal::inform);
         }
         notices.forEach(terminal.err()::println);
     }

@@ -106,22 +106,21 @@ public final class MessagesCommand {
             deleted += result.deleted();
             printDetails(result, selection.target.isQueue(service));
         }
-        terminal.out().println("Deleted " + deleted + (ids == null ? "" : " of " + ids.size()) + " messages.");
+        terminal.print("Deleted " + deleted + (ids == null ? "" : " of " + ids.size()) + " messages.");
     }
 
     /** Uses standard error, so that the result stays the only line for scripts. */
     private void printDetails(Deleted result, boolean queue) {
         if (result.topics() != null) {
             result.topics()
-                    .forEach((id, topic) -> terminal.err().println(Terminal.printable("Deleted " + id + ": " + topic)));
+                    .forEach((id, topic) -> terminal.inform("Deleted " + id + ": " + topic));
         }
         if (result.inflight() > 0) {
-            terminal.err()
-                    .println("Cancelled in flight: " + result.inflight() + ". The consumer may already have them.");
+            terminal.inform("Cancelled in flight: " + result.inflight() + ". The consumer may already have them.");
         }
         if (result.skipped() > 0) {
             String remedy = queue ? "Pass --inflight" : "Pause the bridge";
-            terminal.err().println("Skipped in flight: " + result.skipped() + ". " + remedy + " to delete them too.");
+            terminal.inform("Skipped in flight: " + result.skipped() + ". " + remedy + " to delete them too.");
         }
     }
 
@@ -132,9 +131,8 @@ public final class MessagesCommand {
             String letter = topicOf(service, path + "?state=dead", id);
             String queued = letter == null ? null : topicOf(service, path + "?state=waiting", id);
             if (queued != null) {
-                terminal.err()
-                        .println(Terminal.printable(
-                                id + " is a queued message (" + queued + ") and a dead letter (" + letter + ")."));
+                terminal.inform(
+                                id + " is a queued message (" + queued + ") and a dead letter (" + letter + ").");
                 shared = true;
             }
         }
@@ -172,8 +170,8 @@ public final class MessagesCommand {
             message.putObject("properties").put("message_expiry_interval", expiry);
         }
         address.client(terminal)
-                .post(ServiceClient.API + "/queue/" + ServiceClient.encode(queue) + "/messages", Json.line(message));
-        terminal.out().println("Stored the message in queue " + queue + ".");
+                .post(ServiceClient.queuePath(queue) + "/messages", Json.line(message));
+        terminal.print("Stored the message in queue " + queue + ".");
     }
 
     @Command(name = "delete-kept", description = "Delete the copies that a bridge keeps for a replay.")
@@ -187,10 +185,9 @@ public final class MessagesCommand {
             throw new CommandFailure(
                     ExitCode.USAGE, "Specify --topic, --from or --to. --topic='#' deletes all copies.");
         }
-        String path = ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(bridge) + "/replay/messages";
+        String path = ServiceClient.bridgePath(bridge) + "/replay/messages";
         JsonNode result =
                 address.client(terminal).send("DELETE", path + range.query(topic == null ? "#" : topic), null);
-        terminal.out()
-                .println("Deleted " + Responses.read(result, Deleted.class).deleted() + " kept messages.");
+        terminal.print("Deleted " + Responses.read(result, Deleted.class).deleted() + " kept messages.");
     }
 }

@@ -18,7 +18,7 @@ final class Progress {
 
     void report(long messages) {
         if (messages >= next) {
-            terminal.err().println(activity + ": " + messages + " messages");
+            terminal.inform(activity + ": " + messages + " messages");
             next = messages + Math.max(MIN_STEP, messages / 10);
         }
     }

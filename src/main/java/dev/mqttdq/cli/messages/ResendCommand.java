@@ -53,11 +53,11 @@ final class ResendCommand implements Callable<Integer> {
                 progress.report(resent);
             });
         }
-        terminal.out().println("Resent " + resent + " of " + selected + " messages.");
+        terminal.print("Resent " + resent + " of " + selected + " messages.");
         if (refused == 0) {
             return ExitCode.OK;
         }
-        terminal.err().println(Terminal.printable(refused + " stay dead letters: " + problem + "."));
+        terminal.inform(refused + " stay dead letters: " + problem + ".");
         return ExitCode.REMAINS;
     }
 

@@ -28,8 +28,8 @@ public final class BridgeOrQueue {
 
     public boolean isQueue(ServiceClient service) {
         if (!queue && !resolved) {
-            queue = service.statusOf(bridgePath() + "/settings") == HttpURLConnection.HTTP_NOT_FOUND
-                    && service.statusOf(queuePath()) == HttpURLConnection.HTTP_OK;
+            queue = service.statusOf(ServiceClient.bridgePath(name) + "/settings") == HttpURLConnection.HTTP_NOT_FOUND
+                    && service.statusOf(ServiceClient.queuePath(name)) == HttpURLConnection.HTTP_OK;
             resolved = true;
         }
         return queue;
@@ -37,14 +37,7 @@ public final class BridgeOrQueue {
 
     /** Its path in the REST API. */
     public String path(ServiceClient service) {
-        return isQueue(service) ? queuePath() : bridgePath();
+        return isQueue(service) ? ServiceClient.queuePath(name) : ServiceClient.bridgePath(name);
     }
 
-    private String bridgePath() {
-        return ServiceClient.BRIDGE_API + "/bridges/" + ServiceClient.encode(name);
-    }
-
-    private String queuePath() {
-        return ServiceClient.API + "/queue/" + ServiceClient.encode(name);
-    }
 }

@@ -104,6 +104,14 @@ public final class ServiceClient {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
+    public static String bridgePath(String name) {
+        return BRIDGE_API + "/bridges/" + encode(name);
+    }
+
+    public static String queuePath(String name) {
+        return API + "/queue/" + encode(name);
+    }
+
     public JsonNode get(String path) {
         return send("GET", path, null);
     }

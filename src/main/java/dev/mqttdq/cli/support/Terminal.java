@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.support;
 
+import tools.jackson.databind.JsonNode;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.MessageView;
 import java.io.InputStream;
@@ -22,6 +23,24 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
         return Objects.requireNonNullElse(variables.apply(name), fallback);
     }
 
+    /** Prints a line of the result. It can hold untrusted text, as can that of the next two methods. */
+    public void print(String line) {
+        out.println(printable(line));
+    }
+
+    /** Prints a line that is not part of the result. */
+    public void inform(String line) {
+        err.println(printable(line));
+    }
+
+    public void warn(String text) {
+        inform("warning: " + text);
+    }
+
+    public void printJson(JsonNode result) {
+        out.println(Json.pretty(result));
+    }
+
     /** Prints aligned columns. Cells can hold untrusted text, so control characters are replaced. */
     public void table(List<String> header, Stream<List<String>> body) {
         List<List<String>> rows = Stream.concat(Stream.of(header), body).toList();
@@ -38,7 +57,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
 
     /** Names the instances whose part of a cluster-wide result is missing. */
     public void warnOfFailedNodes(List<FailedNode> failed) {
-        failed.forEach(node -> err.println("warning: the result lacks node " + node.node() + ": " + node.reason()));
+        failed.forEach(node -> warn("the result lacks node " + node.node() + ": " + node.reason()));
     }
 
     /** Replaces the characters with which untrusted text could control the terminal or reorder a line. */
@@ -48,7 +67,7 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
 
     public void warnIfRedacted(MessageView message) {
         if (message.redacted()) {
-            err.println("warning: this account may not read payloads, user properties or correlation data, so they are"
+            warn("this account may not read payloads, user properties or correlation data, so they are"
                     + " omitted. Use the operator account, or set mqtt-dq.viewer.payloads=true.");
         }
     }
