@@ -1,6 +1,6 @@
 // Divides a bridge's drop counter, which also counts dead letters and intended drops. Everything here is pure.
 
-/** The reasons that make a dead letter. DropReasonsPageTest compares both lists with the service's. */
+/** The reasons that make a dead letter. DropReasonPlacesTest writes both lists from the service's. */
 export const DEAD_LETTER_REASONS = ['retries_exhausted', 'hung_up', 'packet_too_large', 'invalid_topic', 'invalid_batch', 'clock_step', 'excluded', 'late'];
 
 /** A setting, a publisher or an operator has asked for these. */

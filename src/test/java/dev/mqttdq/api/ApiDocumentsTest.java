@@ -1,5 +1,6 @@
 package dev.mqttdq.api;
 
+import static dev.mqttdq.testkit.Generated.expect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -309,12 +310,5 @@ class ApiDocumentsTest {
 
     private static String pretty(JsonNode tree) {
         return PRETTY.writeValueAsString(tree) + "\n";
-    }
-
-    private static void expect(Path file, String content) throws IOException {
-        if (Boolean.getBoolean("documents.write")) {
-            Files.writeString(file, content);
-        }
-        assertThat(file).content().isEqualTo(content);
     }
 }

@@ -32,9 +32,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MonitoringFilesIT {
 
     private static final Path FOLDER = Path.of("grafana");
-    private static final Pattern METRIC = Pattern.compile("\\b(?:emqx_bridge_mqtt_dq|mqtt_dq)_[a-z_]+\\b");
+    private static final Pattern METRIC = Pattern.compile("\\b(?:emqx_bridge_mqtt_dq|mqtt_dq)_\\w+");
     private static final Pattern LABELS = Pattern.compile("\\b([a-z_]+)(?:=~|!~|!=|=)\\\\?\"");
-    private static final Pattern SCRAPED = Pattern.compile("(?m)^([a-z_]+)(?:\\{(.*)})? (\\S+)$");
+    private static final Pattern SCRAPED = Pattern.compile("(?m)^(\\w+)(?:\\{(.*)})? (\\S+)$");
 
     private static String scrape = "";
     private static String kafkaScrape = "";
@@ -97,8 +97,6 @@ class MonitoringFilesIT {
         String text = Files.readString(FOLDER.resolve(file));
         Set<String> metrics = find(METRIC, text);
         metrics.removeIf(metric -> metric.startsWith("mqtt_dq_publish_dropped"));
-        // These exist only while there is an estimate.
-        metrics.removeAll(Set.of("mqtt_dq_bridge_drained_in_seconds", "mqtt_dq_bridge_full_in_seconds"));
         // This exists only once a remote has been reached; see LinkBytesIT.
         metrics.remove("mqtt_dq_link_month_bytes");
         // FleetIT checks that these are exported.

@@ -1,5 +1,6 @@
 package dev.mqttdq.config;
 
+import static dev.mqttdq.testkit.Generated.expect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -54,12 +55,5 @@ class ConfigurationDocumentsTest {
                 .forEach(setting -> assertThat(ConfigurationDocuments.description(setting.getValue()))
                         .as(setting.getKey())
                         .endsWith("."));
-    }
-
-    private static void expect(Path file, String content) throws IOException {
-        if (Boolean.getBoolean("documents.write")) {
-            Files.writeString(file, content);
-        }
-        assertThat(file).content().isEqualTo(content);
     }
 }

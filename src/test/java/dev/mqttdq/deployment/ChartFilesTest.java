@@ -1,5 +1,6 @@
 package dev.mqttdq.deployment;
 
+import static dev.mqttdq.testkit.Generated.expect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.deployment.ChartValues.Value;
@@ -74,13 +75,6 @@ class ChartFilesTest {
             }
             collect(path + ".", property.getValue(), paths);
         });
-    }
-
-    private static void expect(Path file, String content) throws IOException {
-        if (Boolean.getBoolean("documents.write")) {
-            Files.writeString(file, content);
-        }
-        assertThat(file).content().isEqualTo(content);
     }
 
     private static ChartValues values() throws IOException {

@@ -1,5 +1,10 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.testkit.Generated;
+import java.util.function.Predicate;
+import java.util.ArrayList;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -11,8 +16,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The places that no compiler checks. {@code DropReasonsPageTest} covers the web UI, and OpenAPI is generated. */
+/**
+ * The places that no compiler checks. A new reason needs its constant and the manual; {@code -Ddocuments.write=true}
+ * updates the rest. {@code ApiDocumentsTest} does so for OpenAPI, and {@code ChartFilesTest} for the chart's alerts.
+ */
 class DropReasonPlacesTest {
+
+    private static final Path ALERTS = Path.of("grafana/alerts.yaml");
+    private static final Path WEB_UI = Path.of("src/main/resources/ui/drops.js");
 
     /** They are intended, but usually show a link that is too slow, or an edit that went wrong. */
     private static final Set<DropReason> ALERTED_ALTHOUGH_INTENDED =
@@ -28,24 +39,60 @@ class DropReasonPlacesTest {
     }
 
     @Test
+    void theManualExplainsEveryReasonOfABridgesDeadLetters() throws IOException {
+        assertThat(Files.readString(Path.of("docs/bridges/dead-letters.md")))
+                .as("docs/bridges/dead-letters.md")
+                .contains(labels(DropReason::makesDeadLetter).map(label -> "`" + label + "`").toList());
+    }
+
+    @Test
     void theAlertOnDropsIgnoresTheIntendedReasons() throws IOException {
-        Stream<DropReason> intended = DropReason.ofBridges().stream()
-                .filter(reason -> reason.isIntended() && !ALERTED_ALTHOUGH_INTENDED.contains(reason));
         // Overflow has an alert of its own.
-        List<String> ignored = Stream.concat(Stream.of(DropReason.OVERFLOW), intended)
-                .map(DropReason::label)
-                .toList();
+        Stream<String> ignored = labels(reason ->
+                reason == DropReason.OVERFLOW || (reason.isIntended() && !ALERTED_ALTHOUGH_INTENDED.contains(reason)));
 
-        List<String> patterns = Pattern.compile("drop_reason_total\\{reason!~\"([^\"]*)\"")
-                .matcher(Files.readString(Path.of("grafana/alerts.yaml")))
-                .results()
-                .map(match -> match.group(1))
-                .toList();
+        Generated.expect(ALERTS, "(?<=drop_reason_total\\{reason!~\")[^\"]*", ignored.collect(joining("|")));
+    }
 
-        assertThat(patterns)
-                .isNotEmpty()
-                .allSatisfy(pattern -> assertThat(pattern.split("\\|"))
-                        .as("reasons that grafana/alerts.yaml ignores")
-                        .containsExactlyInAnyOrderElementsOf(ignored));
+    @Test
+    void theWebUiClassifiesReasonsAsTheServiceDoes() throws IOException {
+        Generated.expect(WEB_UI, "(?<=DEAD_LETTER_REASONS = ).*", array(DropReason::makesDeadLetter));
+        Generated.expect(WEB_UI, "(?<=INTENDED_REASONS = ).*", array(DropReason::isIntended));
+    }
+
+    /** A further list would miss the next reason. Give the enum a trait instead, or generate the list here. */
+    @Test
+    void noOtherFileListsReasons() throws IOException {
+        Pattern list = Pattern.compile("(?:(?:DropReason\\.(?:%s)|\\b(?:%s))\\b[\\s'\",|]+){3}"
+                .formatted(
+                        Stream.of(DropReason.values()).map(DropReason::name).collect(joining("|")),
+                        Stream.of(DropReason.values()).map(DropReason::label).collect(joining("|"))));
+        List<Path> listing = new ArrayList<>();
+        for (String root : List.of("src/main", "grafana", "helm")) {
+            try (Stream<Path> files = Files.walk(Path.of(root))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    String text = Files.readString(file, ISO_8859_1);
+                    boolean namesReasons = !file.toString().endsWith(".java") || text.contains("DropReason");
+                    if (namesReasons && list.matcher(text).find()) {
+                        listing.add(file);
+                    }
+                }
+            }
+        }
+
+        assertThat(listing)
+                .containsExactlyInAnyOrder(
+                        ALERTS,
+                        WEB_UI,
+                        Path.of("helm/mqtt-dq/files/alerts.yaml"),
+                        Path.of("src/main/resources/api/openapi.json"));
+    }
+
+    private static Stream<String> labels(Predicate<DropReason> which) {
+        return DropReason.ofBridges().stream().filter(which).map(DropReason::label);
+    }
+
+    private static String array(Predicate<DropReason> which) {
+        return labels(which).collect(joining("', '", "['", "'];"));
     }
 }
