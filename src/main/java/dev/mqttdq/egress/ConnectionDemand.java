@@ -41,7 +41,7 @@ final class ConnectionDemand {
 
     /** Returns whether the connector should change its connection. */
     boolean sample(Bottleneck bottleneck, boolean isolated) {
-        // No further connection lifts a rate limit or adds memory.
+        // A further connection would not help against a rate limit or a lack of memory.
         boolean backlogged =
                 bottleneck != Bottleneck.NONE && bottleneck != Bottleneck.RATE_LIMIT && bottleneck != Bottleneck.MEMORY;
         backlogSamples = backlogged ? Math.min(backlogSamples + 1, requiredSamples) : 0;

@@ -64,7 +64,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private ConnectorState state = ConnectorState.STOPPED;
     private boolean paused;
 
-    /** The time that connections have waited at the gate since the link last worked in both directions. */
+    /** The total wait for the {@code SendGate} since the link last worked in both directions. */
     private long gatedNanos;
 
     private @Nullable PublishingConnection connection;
@@ -320,7 +320,8 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         if (!reason.isOwnReconnect() && !reason.isFailedSessionCheck()) {
             context.hangUps().outage(now());
         }
-        // A hang-up keeps the read-ahead in memory. Returning it lets a full queue drop those messages in the outage.
+        // After a hang-up, the read-ahead is still in memory. Return it to the store, so that a queue that fills up
+        // during the outage can drop those messages.
         if (sender.isIdle() && sender.backlog() > 0) {
             sender.rewind();
         }

@@ -17,7 +17,7 @@ final class ConnectorHealth {
             new DeliveryProblem(Cause.NOT_CONNECTED_YET, "not connected yet");
     private @Nullable String server;
     private long connections;
-    /** Between the shared connection and its own, which is neither an outage nor a reconnect. */
+    /** True while the connector switches between the shared connection and its own. That is no outage or reconnect. */
     private boolean moving;
 
     ConnectorHealth(int index, SupervisedConnection supervisor, Sender<?> sender) {

@@ -182,7 +182,7 @@ public final class ConnectorPool {
     }
 
     /**
-     * Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. Only the first call does.
+     * Stops sending, waits up to {@code grace} for the messages in flight, then disconnects. Later calls do nothing.
      *
      * @return whether this call has seen all connectors end, so that none of them can touch a partition again
      */

@@ -50,9 +50,9 @@ final class SessionResumption {
     private Step requested = Step.CLEAN_START;
 
     private @Nullable SessionMarker requestedMarker;
-    /** Null if the current session has none, and so cannot be resumed. */
+    /** The topic of the current session's marker. Null if it has no marker, and so cannot be resumed. */
     private @Nullable String markerTopic;
-    /** The checks of that session so far. */
+    /** How often the current session's marker has been checked. */
     private int checks;
 
     /** The connections in a row that have ended while they were setting a marker. */

@@ -76,7 +76,8 @@ final class ArrivalIntervals {
         if (isNew) {
             lastOffset = stored.offset();
             endIfClockWentBack(arrival, intervalMillis);
-            // The delay lets a regular topic replace its held message, which would have to be read again.
+            // End intervals one interval late. A topic that publishes regularly then replaces its held message first,
+            // which saves reading that message again.
             endUntil(arrival - intervalMillis, intervalMillis);
         }
         Interval current = byTopic.get(topic);
@@ -120,7 +121,7 @@ final class ArrivalIntervals {
         endUntil(nowMillis, intervalMillis);
     }
 
-    /** Otherwise the topics would be silent until the clock has caught up. */
+    /** Ends the intervals after the clock was set back. Otherwise no topic would be sent until it has caught up. */
     private void endIfClockWentBack(long millis, long intervalMillis) {
         if (!byStart.isEmpty() && byStart.last().startMillis > millis + intervalMillis) {
             endAll();

@@ -21,7 +21,10 @@ public final class DeliveryOutcomes {
 
     private static final Logger log = LoggerFactory.getLogger(DeliveryOutcomes.class);
 
-    /** An edit ends this delay at once. The retry only finds out whether it may become a dead letter now. */
+    /**
+     * How long a message without a valid topic stays parked. Its retry only checks whether the dead letters have room
+     * now. A change of the settings ends the delay at once.
+     */
     private static final Duration INVALID_TOPIC_DELAY = Duration.ofMinutes(1);
 
     private final String bridge;
@@ -79,9 +82,9 @@ public final class DeliveryOutcomes {
     }
 
     /**
-     * Parks the topic of a message that has no valid topic at the remote, if the dead letters are nearly full. An edit
-     * can make it deliverable, so its dead letter evicts another only if the healthy topics would stop otherwise.
-     * Returns whether it was parked.
+     * Parks the topic of a message that has no valid topic at the remote, if the dead letters are nearly full. A change
+     * of the settings can make the message deliverable, so it should not evict a dead letter. It does only if parking
+     * it would stop the healthy topics. Returns whether it was parked.
      */
     public boolean parkIfDeadLettersAreFull(PartitionFeed feed, StoredMessage stored, String detail) {
         if (feed.willStopHealthyTopics() || !context.sending().deadLetters().isNearlyFull(stored.message(), detail)) {

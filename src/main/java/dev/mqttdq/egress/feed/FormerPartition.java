@@ -31,7 +31,7 @@ public final class FormerPartition {
     /** A written settlement is fsynced within this time. Before that, a power failure could bring its message back. */
     private static final Duration UNTIL_DURABLE = Duration.ofSeconds(2);
 
-    /** The pause after a scan is this many times as long as the scan, which reads all remaining messages. */
+    /** A scan reads all remaining messages, so the pause after it is this many times as long as the scan. */
     private static final int PAUSE_PER_SCAN = 20;
 
     private static final int PAGE_MESSAGES = 1_000;

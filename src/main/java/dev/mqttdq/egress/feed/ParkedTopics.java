@@ -70,15 +70,18 @@ final class ParkedTopics {
     /** Topics that resume as soon as there is memory for their messages. */
     private final Set<Parked> due = new LinkedHashSet<>();
 
-    /** Topics that have hung up, and resume only when their key is run. */
+    /**
+     * The topics that are parked after a {@link HangUp}, and wait for a retry slot. Each key is the task that resumes
+     * one topic.
+     */
     private final Map<Runnable, HangUp> awaitingSlot = new LinkedHashMap<>();
 
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
 
     /**
-     * The offsets of parked messages that must not replace an earlier one: they are replayed or resent, or are parked
-     * with other topics of their edge node.
+     * The offsets of parked messages that must not replace an earlier message under {@code keep = latest}. They are
+     * replayed or resent, or are parked together with other topics of their Sparkplug edge node.
      */
     private final Set<Long> replacingNone = new HashSet<>();
 
@@ -189,14 +192,15 @@ final class ParkedTopics {
             recordIfReplacingNone(message);
             memory.release(message.message().weight());
             blocked.add(message.offset(), message.message().weight());
-            // After an earlier recall, a message from before the deferred ones can arrive this late.
+            // An earlier recall can deliver a message that precedes the deferred ones. Send it before recalling those.
             if (!blocked.waiting.isEmpty() && recallable.remove(blocked)) {
                 blocked.resume();
             }
             return true;
         }
         long nanos = attempts.untilRetry(message.offset(), loop.nanoTime());
-        // Parking ends a suspicion, so a suspect that waited for its own failed attempt would never be sent alone.
+        // A suspect skips the retained interval, which its own failed attempt has started. Parking would clear the
+        // suspicion, and the message would never be sent alone.
         if (!attempts.isSuspect(message.offset())) {
             nanos = Math.max(nanos, untilRetainable(message));
         }

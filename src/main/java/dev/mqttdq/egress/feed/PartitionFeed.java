@@ -53,7 +53,10 @@ public final class PartitionFeed {
     /** Reading also stops when deferred messages leave this many gaps in the settled offsets, which take memory. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
-    /** From this share of either limit on, invalid messages make room for the other topics. */
+    /**
+     * From this fraction of {@link #MAX_PARKED} or {@link #MAX_GAPS} on, messages with an invalid topic are
+     * dead-lettered instead of parked, so that the other topics continue.
+     */
     private static final double NEARLY_FULL = 0.98;
 
     /** Limits the tracked topics. The status names only one, and each retry reports its topic again. */
@@ -237,8 +240,9 @@ public final class PartitionFeed {
     }
 
     /**
-     * Whether reading will soon stop, although a message after an unsendable one was delivered. Without such a delivery
-     * {@code remote_topic} may fit no topic, and stopping keeps the backlog.
+     * Whether parked messages will soon stop the reading of topics that work. Such a topic is known to exist once a
+     * message after an unsendable one was delivered. Without one, {@code remote_topic} may be wrong for every topic,
+     * and stopping preserves the backlog.
      */
     boolean willStopHealthyTopics() {
         if (lastPublished <= firstUnsendable) {
@@ -247,7 +251,10 @@ public final class PartitionFeed {
         return heldAsOffsets() >= NEARLY_FULL * MAX_PARKED || queue.snapshot().gaps() >= NEARLY_FULL * MAX_GAPS;
     }
 
-    /** A backlog that drains reaches the limit long before their next retry would make room. */
+    /**
+     * Retries the topics that are parked as invalid now. During a drain, the parking limit would be reached long before
+     * their delay ends and they are dead-lettered.
+     */
     private void resumeUnsendableTopics() {
         rejections.forEach((topic, rejection) -> {
             if (rejection.problem != null && rejection.problem.cause() == DeliveryProblem.Cause.INVALID_TOPIC) {
@@ -560,12 +567,12 @@ public final class PartitionFeed {
     public void parkUnsendable(StoredMessage message, Duration delay, DeliveryProblem problem) {
         String topic = keyOf(message);
         if (firstUnsendable == Long.MAX_VALUE) {
-            // A start or an edit can find the gaps at their limit. Reading on adds none until a later message is
-            // settled, and only its delivery can show that there are healthy topics.
+            // After a start or an edit, the gaps may be at their limit already. Allow one more, because only the
+            // delivery of a later message can show that other topics work. Reading adds no gap before then.
             gapLimit = Math.max(MAX_GAPS, queue.snapshot().gaps() + 1);
         }
         firstUnsendable = Math.min(firstUnsendable, message.offset());
-        // The other half stays free for the remote's rejections.
+        // Invalid topics may use half of the entries. The rest is for topics that the remote rejects.
         if (rejections.containsKey(topic) || rejections.size() < MAX_REJECTIONS / 2) {
             rejections.put(topic, new Rejection(message.offset(), loop.nanoTime(), problem));
         }

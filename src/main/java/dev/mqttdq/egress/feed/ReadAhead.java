@@ -68,7 +68,8 @@ final class ReadAhead {
     }
 
     /**
-     * Removes the next message to send. The history overtakes nothing that is older, so the order per topic holds.
+     * Removes the next message to send. A message of the history is sent only if it is older than all that go ahead, so
+     * the order per topic holds.
      *
      * @param alternates whether the history gets every second turn
      */

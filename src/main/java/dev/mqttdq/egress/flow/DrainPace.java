@@ -77,7 +77,9 @@ public final class DrainPace {
     private long sampledAtNanos;
     private long receivedAtSample;
 
-    /** The part of the backlog that can have come from the source, unlike replayed, resent and imported messages. */
+    /**
+     * The part of the backlog that may have come from the source. It excludes replayed, resent and imported messages.
+     */
     private long receivedBacklog;
 
     /** The average rate at which the backlog arrived. */
@@ -105,7 +107,7 @@ public final class DrainPace {
         updateLimits();
     }
 
-    /** Whether it found a backlog under a late clock, which can make old messages look live. */
+    /** Whether it started with a backlog while the clock was behind, which can make old messages look live. */
     public boolean startsWithUnknownAges() {
         return startsWithUnknownAges;
     }
@@ -139,7 +141,10 @@ public final class DrainPace {
         updateLimits();
     }
 
-    /** The source broker's backlog has arrived there throughout the absence. */
+    /**
+     * Averages the input over the time since the source disconnected. The source broker's backlog arrives as a burst,
+     * but was published throughout that time.
+     */
     private void averageOverAbsence(Resumption arriving, long input, long nowNanos) {
         receivedSinceResumption = input + (arriving.equals(resumption) ? receivedSinceResumption : 0);
         resumption = arriving;

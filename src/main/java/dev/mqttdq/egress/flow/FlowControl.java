@@ -15,7 +15,7 @@ public final class FlowControl {
     /** Far below the burst of a rate limit, so that no permit goes unused. */
     private static final long YIELD_NANOS = Duration.ofMillis(5).toNanos();
 
-    /** Bridges the moments in which a connector waits for the disk. */
+    /** How long a bottleneck is still reported, so that it does not vanish while a connector waits for the disk. */
     private static final long BOTTLENECK_VISIBLE = Duration.ofSeconds(1).toNanos();
 
     private final InflightWindow window;

@@ -92,7 +92,10 @@ public final class LinkShare implements AutoCloseable {
         return batchBytes < allowance.creditBytes() && !awaitsRetainedConfirmation();
     }
 
-    /** A connection without any in flight may send one, so that a dead connection cannot stop it. */
+    /**
+     * Whether the link has its maximum of unconfirmed retained messages. A connection that has none of them may still
+     * send one, so that those of a dead connection cannot block it.
+     */
     public boolean awaitsRetainedConfirmation() {
         return retainedInflight > 0 && link.retainedInflight.get() >= link.maxRetainedInflight;
     }

@@ -15,9 +15,9 @@ public final class PaceFactor {
     private static final int MAX_FACTOR = 1 << 16;
 
     /**
-     * What is kept across restarts.
+     * The state that is kept across restarts.
      *
-     * @param longestConnection since the factor first doubled. A connection that lasts twice as long ends the factor.
+     * @param longestConnection since the factor first doubled. A connection that lasts twice as long resets the factor.
      */
     public record State(int factor, Duration longestConnection) {
         public static final State NONE = new State(1, Duration.ZERO);
@@ -104,7 +104,7 @@ public final class PaceFactor {
         doubledInCycle = false;
     }
 
-    /** It does not wait for the next connect, because a vehicle may be switched off before that. */
+    /** Runs during the outage instead of at the next connect, because a vehicle may be switched off before that. */
     private void doubleIfTooSlow() {
         if (!doubledInCycle && sentInCycle < 2 * receivedInCycle && state.factor < MAX_FACTOR) {
             doubledInCycle = true;

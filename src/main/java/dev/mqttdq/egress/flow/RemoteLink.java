@@ -169,7 +169,8 @@ final class RemoteLink {
     }
 
     /**
-     * Spends the bytes that the cap has allowed since the last call; what one debtor does not need goes to the others.
+     * Pays off the members' {@link Member#debt debts} with the bytes that the rate cap has allowed since the last call.
+     * The share that one member does not need goes to the others.
      */
     private void repay(long now) {
         List<Member> debtors = new ArrayList<>(members);

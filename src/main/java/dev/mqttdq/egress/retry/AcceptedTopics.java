@@ -15,7 +15,10 @@ public final class AcceptedTopics {
 
     private static final long HEAD_START_NANOS = Duration.ofSeconds(12).toNanos();
 
-    /** The connect budget has a new token this long before the end. A retry gets it, or new topics would use all. */
+    /**
+     * The connect budget gets a new token this long before the head start ends. Retries may begin then, because new
+     * topics would otherwise use every token.
+     */
     private static final long RETRY_LEAD_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final int MAX_TOPICS = 10_000;

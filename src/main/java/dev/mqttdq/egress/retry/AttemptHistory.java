@@ -122,7 +122,7 @@ public final class AttemptHistory {
     public void read(List<StoredMessage> messages) {
         for (StoredMessage message : messages) {
             if (message.offset() < readUpTo) {
-                // A recalled message, which says nothing about its neighbours.
+                // A recalled message arrives out of order, so the offsets that it skips need not be settled.
                 continue;
             }
             if (!byOffset.isEmpty()) {

@@ -22,9 +22,10 @@ public record HangUp(
         String description) {
 
     /**
-     * The message behind one that has timed out comes first, because its acknowledgement lets other timeouts expire.
-     * Next is a message whose timeout has expired, because its next attempt ends it either way. Then a message that a
-     * network fault may have hit once goes before those that always fail.
+     * Orders the retries. First comes a message that follows a dead-lettered one of its topic, because its
+     * acknowledgement lets other timeouts expire. Next is a message whose timeout has expired, because its next attempt
+     * either delivers or dead-letters it. Then a message with one hang-up, which a network fault can explain, goes
+     * before those with more.
      */
     static Comparator<HangUp> retryOrder(long now) {
         return Comparator.<HangUp, Boolean>comparing(hangUp -> now - hangUp.lastNanos < hangUp.untilTimeoutNanos)
@@ -40,8 +41,9 @@ public record HangUp(
     public record Evidence(long firstNanos, long failingNanos, long clockNanos, int attempts) {
 
         /**
-         * A timeout says nothing about the message, so only the time between two closes by the peer counts. The clock
-         * can jump by more than that, when it catches up on an outage of an unstable link.
+         * Adds a hang-up. A network timeout says nothing about the message, so only the time between two closes by the
+         * peer counts. It is capped at the real time between them, because the clock of the timeouts jumps when an
+         * outage of an unstable link is counted afterwards.
          */
         Evidence plus(boolean byRemote, @Nullable HangUp earlier, long clock, long now) {
             long added = 0;

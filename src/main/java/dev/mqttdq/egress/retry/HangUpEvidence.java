@@ -128,7 +128,7 @@ public final class HangUpEvidence {
         if (clockStopped && !paused) {
             clockStopped = false;
             long gap = Math.max(0, at - stoppedAtNanos);
-            // An unstable link counts as working if it shows that at least once a minute.
+            // On a link that was unstable within the last minute, a gap of up to a minute counts as working time.
             if (gap > MINUTE_NANOS || at - unstableAtNanos >= MINUTE_NANOS) {
                 excludedNanos += gap;
             }
@@ -177,9 +177,13 @@ public final class HangUpEvidence {
         return hangUp;
     }
 
-    /** The wait doubles while nothing is accepted, so that a remote that refuses everything costs few dead letters. */
+    /**
+     * The time until {@code hang_up_timeout_s} dead-letters the message. It doubles with each such dead letter until
+     * the remote accepts a message, so that a remote that refuses everything causes few of them.
+     */
     private long nanosUntilTimeout(HangUp.Evidence evidence, Duration timeout, boolean keepsDeadLetters, long now) {
-        // Without dead letters a wrong guess destroys a message, so the remote must accept others if there are any.
+        // Without dead letters, a wrong guess loses the message. It must then be the only one that fails: the remote
+        // has accepted another since, or no other topic is parked.
         boolean onlyFailure =
                 timeoutsInARow == 0 && (acceptedAtNanos - evidence.firstNanos() > 0 || retrySlots.parkedTopics() <= 1);
         if (timeout.isZero() || !(keepsDeadLetters || onlyFailure)) {

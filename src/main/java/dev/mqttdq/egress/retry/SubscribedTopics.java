@@ -22,7 +22,7 @@ public final class SubscribedTopics {
     private int newTopicsNeeded;
     private long changes;
 
-    /** Until a topic has lacked a subscriber, one that has had one is enough. */
+    /** An empty table. One new topic with a subscriber is enough to expect one for the next, until a topic lacks it. */
     public SubscribedTopics() {
         this(new byte[0], 1);
     }
@@ -35,7 +35,7 @@ public final class SubscribedTopics {
         ByteBuffer.wrap(stored).asIntBuffer().get(hashes);
     }
 
-    /** A table without the count, which cannot tell whether new topics had a subscriber. */
+    /** Reads a table of version 1. That has no count, so new topics are not expected to have a subscriber yet. */
     public SubscribedTopics(byte[] stored) {
         this(stored, NEW_TOPICS_NEEDED);
     }

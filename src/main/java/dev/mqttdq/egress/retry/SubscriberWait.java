@@ -9,8 +9,8 @@ import java.time.Duration;
 public final class SubscriberWait {
 
     /**
-     * The longest back-off. It must pass after a wait before a connect begins the next one, or a flapping link would
-     * never settle a topic without subscribers.
+     * The connected time that must pass after a wait before a connect starts another. It equals the longest back-off.
+     * Without it, a flapping link would never settle a topic that has no subscriber.
      */
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -18,7 +18,7 @@ public final class SubscriberWait {
 
     private final long waitNanos;
 
-    /** Whether a message has waited in the current wait. Until then, each connect begins it anew. */
+    /** Whether a message has been held back in this period. Until then, each connect restarts the period. */
     private boolean used;
 
     /** The connected time since the current wait began. */
@@ -46,7 +46,7 @@ public final class SubscriberWait {
         countedAtNanos = nowNanos;
     }
 
-    /** A message waits. */
+    /** Records that a message is held back, so that a reconnect no longer restarts the period. */
     public void use() {
         used = true;
     }

@@ -65,7 +65,10 @@ final class InterruptedTransfers {
 
     private final Map<Message, Transfer> transfers = new HashMap<>();
 
-    /** Of any message, so that many large messages cost no more than one. */
+    /**
+     * The last interruption of any message. All share it, so that many large messages are retried no more often than
+     * one.
+     */
     private long lastInterruptionNanos;
 
     /** The lifetime of the previous connection; 0 if it has interrupted a transfer. */

@@ -194,7 +194,10 @@ public final class MessageSender extends Sender<Delivery> {
         return found;
     }
 
-    /** A retry is only written when it is alone. Until then, its earlier closes say nothing about the others. */
+    /**
+     * Counts a close against the messages in flight, and returns their highest count. A retry is skipped while others
+     * are in flight, because it is not written until it is alone.
+     */
     @Override
     public int countClose() {
         int highest = 0;
@@ -273,8 +276,8 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Delivery begunRetry = retry != null && deliveries.remove(retry) ? retry : null;
         if (!deliveries.isEmpty()) {
-            // Stopping a whole shared connection for a round trip is reserved for suspects that have failed among
-            // others.
+            // Sending alone blocks all users of a shared connection for a round trip. Do so only for a suspect that was
+            // in flight among their messages.
             transmit(connection, onlySuspects && interruptedAmongOthers, deliveries);
         }
         if (begunRetry != null) {

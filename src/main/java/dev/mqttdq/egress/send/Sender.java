@@ -296,7 +296,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
         ackTimeout.restart();
         window.open(limits);
         if (retryFailed) {
-            // On a slow link, reconnecting could use up the time that is meant for the other topics.
+            // Start the pause between retries now. On a slow link, the reconnect may have used up the time that was
+            // meant for the other topics.
             retryFailed = false;
             retrySlots.postpone(now());
         }
@@ -330,7 +331,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
             interrupt(reason, action);
         }
         if (action == Action.PARK && transfers.closedOnHeld()) {
-            // A message is only postponed when it is read.
+            // A postponement takes effect when the message is read, so read the partitions again.
             requeue(reason);
         }
     }
@@ -436,7 +437,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
         pump.runSoon();
     }
 
-    /** A remote that closes on every PUBREL soon parks a topic, and from then on earns no free reconnects. */
+    /**
+     * A PUBREC shows that the link works, but only while no topic is parked. Otherwise a remote that closes the
+     * connection on every PUBREL would cause reconnects without a back-off.
+     */
     final void receivedPubrec() {
         if (retrySlots.parkedTopics() == 0) {
             owner.linkProgressed();

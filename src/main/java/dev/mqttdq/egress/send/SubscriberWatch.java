@@ -28,7 +28,7 @@ final class SubscriberWatch {
 
     private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** Otherwise a topic without a subscriber could take every sample. */
+    /** A topic is sampled at most this often, so that one without a subscriber cannot take every sample. */
     private static final long RESAMPLE_NANOS = Duration.ofHours(1).toNanos();
 
     private static final int SAMPLED_TOPICS = 64;

@@ -56,7 +56,10 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         sent = sender.link.send(publish.packetSize(), publish.qos(), sender.now());
     }
 
-    /** Each wait takes a round trip, which is negligible only at the local broker. */
+    /**
+     * Whether a message waits for the QoS 2 exchange of another topic, to keep the order across topics. Each wait takes
+     * a round trip, which is negligible only at the local broker.
+     */
     private static CrossTopicWait crossTopicWait(BridgeSettings settings) {
         if (!OrderKey.coversAllTopics(settings.bufferPoolSize())) {
             return CrossTopicWait.NEVER;

@@ -44,7 +44,7 @@ final class UnheardMessages {
     /** The partitions that wait as a whole, with the time of their next probe. */
     private final Map<PartitionFeed, Long> stopped = new LinkedHashMap<>();
 
-    /** The waiting messages behind which later ones of their key are still in flight. */
+    /** By order key, the messages that wait for a subscriber while later ones of that key are still in flight. */
     private final Map<Key, List<Delivery>> followed = new HashMap<>();
 
     private long nextProbeNanos;

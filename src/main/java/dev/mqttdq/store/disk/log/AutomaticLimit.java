@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 /**
  * The size limit of a log that follows the free space; see {@link Growth}. The log may always grow to its floor, and
  * beyond it while the volume has room. It then keeps the size that it has reached, until {@link VolumePressure} asks it
- * to give way. Belongs to the partition's thread.
+ * to <em>give way</em>: to drop its oldest segment. Belongs to the partition's thread.
  */
 final class AutomaticLimit {
 
@@ -51,7 +51,7 @@ final class AutomaticLimit {
     /** False for a queue that is set aside, and for an earlier generation of partitions. */
     private boolean hasLimit;
 
-    /** Copies for a replay shrink as the backlog grows, so they take no share of the volume. */
+    /** False for the copies for a replay: they shrink as the backlog grows, so they need no share of the volume. */
     private boolean takesShare;
 
     private long floorBytes;
@@ -63,7 +63,7 @@ final class AutomaticLimit {
     private boolean givingWay;
     private long checkedAtMillis;
 
-    /** @param pressure stands in until {@link #join} */
+    /** @param pressure is used until {@link #join} names that of the log's volume */
     AutomaticLimit(LogFiles files, Supplier<VolumeSpace> measure, VolumePressure pressure, InstantSource clock) {
         this.files = files;
         this.measure = measure;
@@ -97,7 +97,7 @@ final class AutomaticLimit {
         }
     }
 
-    /** What an earlier process or a written limit has kept counts as reached. */
+    /** Starts from the log's current size, so that a restart or a switch to an automatic limit drops nothing. */
     private void restart() {
         limitBytes = files.diskShare();
         reachedBytes = 0;
@@ -133,7 +133,10 @@ final class AutomaticLimit {
         return isWatched ? CHECK_INTERVAL.toNanos() : Long.MAX_VALUE;
     }
 
-    /** Follows the free space. No drop may rest on an earlier measurement, so only a small log skips some. */
+    /**
+     * Measures the free space and updates the limit. A stale measurement must never cause a drop, so only a log that is
+     * far below its floor may skip one.
+     */
     void check() {
         boolean isSmall = files.diskShare() <= floorBytes / 2;
         boolean isFresh = Math.abs(clock.millis() - checkedAtMillis) < CHECK_INTERVAL.toMillis();
@@ -175,8 +178,8 @@ final class AutomaticLimit {
         boolean isDeadLetters = growth == Growth.DEAD_LETTERS;
         long spare = space.freeBytesAbove(isDeadLetters ? DEAD_LETTER_DIVISOR : VolumePressure.BACKLOG_DIVISOR);
         if (isDeadLetters && spare < 0 && !pressure.hasQuota() && pressure.hasBacklogNearFloor(space)) {
-            // Otherwise a backlog would drop messages to keep room for them. The files include dropped letters whose
-            // space is about to be freed.
+            // Dead letters shrink first, or a backlog would drop messages to leave room for them. The file size still
+            // includes dropped letters whose space is about to be freed.
             reachedBytes = Math.min(reachedBytes, files.fileBytes() + spare);
         }
         limitBytes = Math.max(floorBytes, spare > 0 ? Math.max(reachedBytes, bytes + spare) : reachedBytes);

@@ -71,7 +71,7 @@ final class Compressor {
         wakeUp.run();
     }
 
-    /** Whether a step can run now. If only the volume's slot is missing, it joins those that wait for it. */
+    /** Whether a step can run now. If another log has the volume's slot, this one is woken up when it is free. */
     boolean canStepOrWait() {
         if (running != null) {
             return true;

@@ -57,8 +57,8 @@ final class DiskLog implements PartitionLog {
     private static final int OVERHEAD_BYTES = 128 * 1024;
 
     /**
-     * The maximum size of a journal. Each pass through its ring costs a commit of the segment, which writes about eight
-     * pages more than its records.
+     * The maximum size of a journal. Each time it fills up, the segment is committed, which writes about eight pages in
+     * addition to the records.
      */
     private static final long JOURNAL_BYTES = 512 * 1024;
 
@@ -412,7 +412,8 @@ final class DiskLog implements PartitionLog {
     }
 
     /**
-     * A plain bridge settles almost in order, so deleting whole segments is enough, unless a rejected topic pins many.
+     * A plain bridge settles almost in order, so deleting whole segments is enough. It is compacted only if a few
+     * unsettled messages, such as those of a rejected topic, keep many segments from being deleted.
      */
     private boolean isCompactionDue() {
         if (settings.use() != PartitionSettings.Use.BRIDGE && settings.use() != PartitionSettings.Use.KEPT_COPIES) {

@@ -17,7 +17,10 @@ final class Headroom {
     /** The headroom as a multiple of the reserve: 64 MB, and at most an eighth of the volume. */
     private static final int RESERVES = 4;
 
-    /** A stalled log must leave this multiple of its backlog free, up to this fraction of the headroom (4 MB). */
+    /**
+     * After {@link #STALLED_MILLIS} without a settlement, a log must leave 16 times its backlog free, but for this rule
+     * at most a sixteenth of the headroom (4 MB).
+     */
     private static final int STALLED_DIVISOR = 16;
 
     private static final long STALLED_MILLIS = Duration.ofSeconds(30).toMillis();

@@ -50,7 +50,8 @@ final class JournalRecovery {
     /**
      * Returns the records that follow all segments; null if there are none.
      *
-     * @param last a later segment is started only after all earlier records are in segments
+     * @param last the last segment. Only it can lack records, because a segment is started only after all earlier
+     *     records are in segments.
      */
     @Nullable
     Block recover(@Nullable SegmentFile last) {
@@ -114,7 +115,7 @@ final class JournalRecovery {
         return block.build(0);
     }
 
-    /** The first of the last records with consecutive offsets, but at least {@code from}. */
+    /** The offset at which the last run of consecutive records begins, but at least {@code from}. */
     private long lastRunFrom(long from) {
         long first = records.lastKey();
         while (first > from && records.containsKey(first - 1)) {

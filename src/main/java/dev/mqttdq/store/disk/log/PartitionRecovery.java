@@ -218,7 +218,7 @@ final class PartitionRecovery {
 
     /**
      * @param active whether a power failure may have torn its last commit
-     * @param harmless whether the damage goes unreported if no record is missing
+     * @param harmless true to report the damage only if a record is missing
      */
     private @Nullable Segment recover(SegmentFile named, long limit, long expected, boolean active, boolean harmless) {
         ScannedBlocks found = salvage.scan(named.path(), named.firstOffset(), limit);

@@ -11,9 +11,9 @@ import java.util.function.Predicate;
 
 /**
  * Divides a volume among its logs. Each log with an automatic limit has a <em>floor</em>, below which it drops nothing.
- * When the volume is nearly full, whoever has filled it, the logs above their floor give way: dead letters first, then
- * queues that were set aside, then the largest backlog. They do so one segment at a time, and the volume is measured
- * again in between, so that no more is dropped than necessary. Thread-safe.
+ * When the volume is nearly full, whoever has filled it, the logs above their floor <em>give way</em> by dropping their
+ * oldest messages: dead letters first, then queues that were set aside, then the largest backlog. They drop one segment
+ * at a time, and the volume is measured again in between, so that no more is dropped than necessary. Thread-safe.
  */
 final class VolumePressure {
 
@@ -58,7 +58,10 @@ final class VolumePressure {
     private long refusedBytes;
     private boolean quota;
 
-    /** A quota hides how much is missing, so each refused write is answered with one segment. */
+    /**
+     * Whether no segment has been dropped since the last refused write. Under a quota, the missing space cannot be
+     * measured, so each refused write drops one segment.
+     */
     private boolean unanswered;
 
     /** @param maxFloorBytes lets a test exceed a floor with few messages */
@@ -91,7 +94,7 @@ final class VolumePressure {
         member.usage = usage;
     }
 
-    /** @param despiteFreeSpace true points to a quota, which the free space does not show */
+    /** @param despiteFreeSpace whether the volume reported enough free space, which indicates a quota */
     synchronized void writeRefused(long bytes, boolean despiteFreeSpace) {
         refusedBytes = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? Math.max(refusedBytes, bytes) : bytes;
         refusedAtMillis = clock.millis();
@@ -180,7 +183,10 @@ final class VolumePressure {
         return space.totalBytes() > 0 && (space.freeBytesAbove(SHORTAGE_DIVISOR) < 0 || endangersWrites(space));
     }
 
-    /** On a volume below 2 GB, {@link Headroom} stops writes while more than a twentieth is free. */
+    /**
+     * Whether {@link Headroom} is about to refuse writes. On a volume below 2 GB, that happens while more than a
+     * twentieth is still free.
+     */
     private boolean endangersWrites(VolumeSpace space) {
         long refused = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? refusedBytes : 0;
         long margin = Math.max(space.reserveBytes(), refused);

@@ -22,7 +22,7 @@ record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
         return freeBytes - totalBytes / divisor;
     }
 
-    /** The same volume as a quota makes it appear. */
+    /** This measurement without free space, for a volume whose quota is used up. */
     VolumeSpace exhausted() {
         return new VolumeSpace(0, totalBytes, reserveBytes);
     }
