@@ -1,6 +1,5 @@
 package dev.mqttdq.api;
 
-import java.util.function.Supplier;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.queues.registry.QueueRefusedException;
@@ -9,6 +8,7 @@ import dev.mqttdq.store.StorageException;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.apache.tomcat.util.http.InvalidParameterException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

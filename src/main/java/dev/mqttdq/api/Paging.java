@@ -1,6 +1,7 @@
 package dev.mqttdq.api;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.PageMeta;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 import org.springframework.web.server.ResponseStatusException;
 
 /**

@@ -1,14 +1,14 @@
 package dev.mqttdq.api;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.charset.StandardCharsets;
-import java.net.URLEncoder;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.cluster.view.NodeView;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.response.ClusterStatus;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;

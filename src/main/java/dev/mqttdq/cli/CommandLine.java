@@ -178,8 +178,9 @@ public final class CommandLine {
     }
 
     private static boolean readsFile(picocli.@Nullable CommandLine command) {
-        return command != null && command.getCommandSpec().positionalParameters().stream()
-                .anyMatch(parameter -> parameter.paramLabel().equals("FILE"));
+        return command != null
+                && command.getCommandSpec().positionalParameters().stream()
+                        .anyMatch(parameter -> parameter.paramLabel().equals("FILE"));
     }
 
     /** Lets a command's file be named as for the service. */

@@ -1,9 +1,8 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.Responses;
@@ -12,14 +11,12 @@ import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "connections", description = "List the clients that are connected to the listener.")
 final class ConnectionsCommand extends ServiceCommand implements Runnable {
-
 
     @Parameters(arity = "0..1", paramLabel = "TEXT", description = "Part of a user name or client ID.")
     String search = "";
@@ -45,7 +42,7 @@ final class ConnectionsCommand extends ServiceCommand implements Runnable {
             print(listener);
         } else {
             terminal.print("The listener is closed: "
-                            + Objects.toString(listener.problem(), "it is disabled, or no bridge or queue uses it"));
+                    + Objects.toString(listener.problem(), "it is disabled, or no bridge or queue uses it"));
         }
     }
 
@@ -63,8 +60,7 @@ final class ConnectionsCommand extends ServiceCommand implements Runnable {
         ListenerView.LastRefusal refusal = listener.lastRefusal();
         if (refusal != null) {
             String user = refusal.username() == null ? "" : " (user " + refusal.username() + ")";
-            terminal.print(
-                            "Last refusal: " + refusal.clientid() + user + ", " + describe(refusal));
+            terminal.print("Last refusal: " + refusal.clientid() + user + ", " + describe(refusal));
         }
         terminal.out().println();
         terminal.table(

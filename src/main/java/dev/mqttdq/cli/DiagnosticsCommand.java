@@ -1,10 +1,10 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.file.PrivateFiles;
 import java.io.ByteArrayInputStream;
@@ -20,13 +20,11 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "diagnostics", description = "Save an archive for a bug report.")
 final class DiagnosticsCommand extends ServiceCommand implements Runnable {
-
 
     @Option(
             names = {"-o", "--output"},

@@ -1,19 +1,17 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.ClientList;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "disconnect", description = "Close a client's connection to the listener, at any instance.")
 final class DisconnectCommand extends ServiceCommand implements Runnable {
-
 
     @Parameters(paramLabel = "CLIENT", description = "Its client ID.")
     String clientId = "";
@@ -35,8 +33,8 @@ final class DisconnectCommand extends ServiceCommand implements Runnable {
         ClientList closed = Responses.read(service().send("DELETE", path, null), ClientList.class);
         terminal.warnOfFailedNodes(closed.failedNodes());
         for (ClientList.Client client : closed.data()) {
-            terminal.print("Disconnected " + client.clientid() + " (" + client.address()
-                            + ") from " + client.node() + ".");
+            terminal.print(
+                    "Disconnected " + client.clientid() + " (" + client.address() + ") from " + client.node() + ".");
         }
     }
 }

@@ -1,10 +1,10 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.FleetResponse;
 import dev.mqttdq.response.Responses;
@@ -16,13 +16,11 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 @Command(name = "fleet", description = "List the sites that a service monitors, worst first.")
 final class FleetCommand extends ServiceCommand implements Callable<Integer> {
-
 
     @Option(
             names = "--status",
@@ -62,8 +60,7 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         if (remove != null) {
-            service()
-                    .send("DELETE", ServiceClient.BRIDGE_API + "/fleet?name=" + ServiceClient.encode(remove), null);
+            service().send("DELETE", ServiceClient.BRIDGE_API + "/fleet?name=" + ServiceClient.encode(remove), null);
             terminal.out()
                     .println(
                             json
@@ -90,14 +87,13 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
 
     private void print(FleetResponse fleet) {
         terminal.print("Sites: "
-                        + fleet.counts().entrySet().stream()
-                                .map(count -> count.getValue() + " " + count.getKey())
-                                .collect(Collectors.joining(", ")));
+                + fleet.counts().entrySet().stream()
+                        .map(count -> count.getValue() + " " + count.getKey())
+                        .collect(Collectors.joining(", ")));
         if (fleet.lastSkipped() != null) {
             long skipped =
                     fleet.skipped().values().stream().mapToLong(Long::longValue).sum();
-            terminal.print("Skipped messages: " + skipped + ", the last on "
-                            + fleet.lastSkipped());
+            terminal.print("Skipped messages: " + skipped + ", the last on " + fleet.lastSkipped());
         }
         terminal.out().println();
 

@@ -1,7 +1,6 @@
 package dev.mqttdq.cli;
 
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.MessageView;
@@ -46,8 +45,7 @@ final class GroupCommand implements Runnable {
     public void run() {
         JsonNode response = options.address
                 .client(terminal)
-                .get(ServiceClient.queuePath(queue) + "/group?group="
-                        + ServiceClient.encode(group));
+                .get(ServiceClient.queuePath(queue) + "/group?group=" + ServiceClient.encode(group));
         GroupView view = Responses.read(response, GroupView.class);
         if (options.json) {
             terminal.printJson(response);
@@ -58,8 +56,8 @@ final class GroupCommand implements Runnable {
     }
 
     private void print(GroupView view) {
-        terminal.print("Group: " + view.group() + ". Backlog: " + view.backlog() + ". Consumers: "
-                        + view.consumers() + ".");
+        terminal.print(
+                "Group: " + view.group() + ". Backlog: " + view.backlog() + ". Consumers: " + view.consumers() + ".");
         if (view.queueProblem() != null) {
             terminal.print("Problem of the queue: " + view.queueProblem());
         }
@@ -119,7 +117,7 @@ final class GroupCommand implements Runnable {
         Instant login = activity.lastLogin();
         Instant disconnect = activity.lastDisconnect();
         terminal.print("Last login: " + (login == null ? "none on record" : time(login))
-                        + (disconnect == null ? "" : ". Last disconnect: " + time(disconnect)) + ".");
+                + (disconnect == null ? "" : ". Last disconnect: " + time(disconnect)) + ".");
         section(
                 "Refusals",
                 List.of("TIME", "ACTION", "USER", "CLIENT", "TOPIC", "REASON"),

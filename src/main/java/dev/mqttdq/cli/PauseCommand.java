@@ -1,9 +1,9 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -139,8 +139,8 @@ final class QueuesCommand {
                                 Formats.age(group.oldestAgeMs()),
                                 group.consumers())));
         if (page.meta().hasnext()) {
-            terminal.inform("More groups follow. Continue with --cursor="
-                            + page.meta().cursor());
+            terminal.inform(
+                    "More groups follow. Continue with --cursor=" + page.meta().cursor());
         }
     }
 
@@ -197,8 +197,7 @@ final class QueuesCommand {
             @Parameters(index = "0", paramLabel = "NAME", description = NAME) String name,
             @Parameters(index = "1", paramLabel = "NEW", description = "Its new name.") String to,
             @Mixin Options options) {
-        String path =
-                ServiceClient.queuePath(name) + "/rename?to=" + ServiceClient.encode(to);
+        String path = ServiceClient.queuePath(name) + "/rename?to=" + ServiceClient.encode(to);
         report(options, options.address.client(terminal).post(path, ""), "Renamed queue " + name + " to " + to);
     }
 
@@ -220,8 +219,7 @@ final class QueuesCommand {
     private static boolean hasDeadLetters(ServiceClient service, String name) {
         // A name with a slash cannot be part of a path.
         return !name.contains("/")
-                && !service.get(ServiceClient.queuePath(name)
-                                + "/messages?state=dead&limit=1")
+                && !service.get(ServiceClient.queuePath(name) + "/messages?state=dead&limit=1")
                         .path("messages")
                         .isEmpty();
     }

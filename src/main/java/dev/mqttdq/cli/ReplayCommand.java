@@ -1,13 +1,12 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.Polling;
-import java.time.Duration;
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
+import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.cli.support.TimeRange;
 import dev.mqttdq.message.Printable;
@@ -15,9 +14,8 @@ import dev.mqttdq.response.ReplayPreview;
 import dev.mqttdq.response.ReplayStatus;
 import dev.mqttdq.response.ReplayStatus.Replay;
 import dev.mqttdq.response.Responses;
+import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,7 +29,6 @@ final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
     private static final int POLLS_PER_LINE = 8;
     private static final String ENDED =
             "The replay has ended, because the bridge was restarted, reconfigured or moved. Start it again.";
-
 
     @Mixin
     TimeRange range = new TimeRange();
@@ -76,8 +73,7 @@ final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
                                     ? Json.pretty(body)
                                     : "A replay would send " + describe(size.messages(), size.bytes()) + ".");
             if (size.incompleteBefore() != null) {
-                terminal.warn("not all messages that were delivered before " + size.incompleteBefore()
-                                + " are kept.");
+                terminal.warn("not all messages that were delivered before " + size.incompleteBefore() + " are kept.");
             }
             describeKept(service.get(path));
             return ExitCode.OK;
@@ -93,9 +89,10 @@ final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
 
     private void describeKept(JsonNode body) {
         ReplayStatus status = Responses.read(body, ReplayStatus.class);
-        terminal.inform(status.keptSince() != null
-                                ? status.keptMessages() + " messages are kept since " + status.keptSince() + "."
-                                : "No messages are kept.");
+        terminal.inform(
+                status.keptSince() != null
+                        ? status.keptMessages() + " messages are kept since " + status.keptSince() + "."
+                        : "No messages are kept.");
         long skipped = status.notKept();
         if (skipped > 0) {
             terminal.warn(skipped + " delivered messages got no copy.");
@@ -131,7 +128,7 @@ final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
             if (!announced && !replay.state().equals("counting")) {
                 announced = true;
                 terminal.inform("Replaying " + describe(replay.messages(), replay.bytes())
-                                + ". To stop, run this command with --cancel.");
+                        + ". To stop, run this command with --cancel.");
             } else if (announced && polls % POLLS_PER_LINE == 0) {
                 terminal.inform("Replaying: " + replay.sent() + " of " + replay.messages() + reason(replay));
             }
@@ -154,7 +151,7 @@ final class ReplayCommand extends ServiceCommand implements Callable<Integer> {
 
             String delivered = state.equals("done") ? "" : ", " + replay.delivered() + " delivered";
             terminal.print("Replay " + state + ": sent " + replay.sent() + " of " + replay.messages() + " messages"
-                            + delivered + reason(replay) + ".");
+                    + delivered + reason(replay) + ".");
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.Formats;
+import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.BridgeSummary;
@@ -44,9 +44,8 @@ final class SiteCommand {
         for (JsonNode queue : QueueList.read(service, terminal)) {
             String filter = queue.path("topic_filter").asString();
             if (("/" + filter + "/").contains("/" + names.formerNode() + "/")) {
-                terminal.print(
-                                        "Queue " + queue.path("name").asString() + " still subscribes to " + filter
-                                                + ". To make it follow the site, declare it with ${node} in its topic_filter.");
+                terminal.print("Queue " + queue.path("name").asString() + " still subscribes to " + filter
+                        + ". To make it follow the site, declare it with ${node} in its topic_filter.");
             }
         }
     }

@@ -1,13 +1,12 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.QueueList;
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
+import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.BridgeSummary;
 import dev.mqttdq.response.FailedNode;
@@ -23,7 +22,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
@@ -32,7 +30,6 @@ import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "status", description = "Show the bridges and queues of a running service.")
 final class StatusCommand extends ServiceCommand implements Callable<Integer> {
-
 
     @Option(names = "--json", description = "Print JSON instead of tables.")
     boolean json;
@@ -58,9 +55,9 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
         String overall = ok ? "ok" : "degraded";
         if (json) {
             terminal.printJson(body.put("status", overall)
-                            .set("bridges", bridges)
-                            .set("queues", queues)
-                            .set("orphans", orphans));
+                    .set("bridges", bridges)
+                    .set("queues", queues)
+                    .set("orphans", orphans));
         } else {
             terminal.print("Status: " + overall);
             print(status, Responses.readAll(bridges, BridgeSummary.class), queues);
@@ -171,8 +168,7 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
                             .computeIfAbsent(note, any -> new ArrayList<>())
                             .add(bridge.name()));
         }
-        bridgesByNote.forEach(
-                (note, names) -> terminal.print("Note on " + String.join(", ", names) + ": " + note));
+        bridgesByNote.forEach((note, names) -> terminal.print("Note on " + String.join(", ", names) + ": " + note));
     }
 
     /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */

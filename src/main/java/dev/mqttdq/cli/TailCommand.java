@@ -1,11 +1,11 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.MessageView;
@@ -14,7 +14,6 @@ import dev.mqttdq.response.TailResponse;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -23,7 +22,6 @@ import tools.jackson.databind.JsonNode;
 final class TailCommand extends ServiceCommand implements Runnable {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-
 
     @Parameters(paramLabel = "BRIDGE", description = "Name of the bridge.")
     String bridge = "";
@@ -47,8 +45,7 @@ final class TailCommand extends ServiceCommand implements Runnable {
             throw new CommandFailure(ExitCode.USAGE, "--count must be at least 1.");
         }
         ServiceClient service = service();
-        String path = ServiceClient.bridgePath(bridge) + "/tail?topic="
-                + ServiceClient.encode(topic) + "&cursor=";
+        String path = ServiceClient.bridgePath(bridge) + "/tail?topic=" + ServiceClient.encode(topic) + "&cursor=";
         String cursor = "";
         List<FailedNode> failed = List.of();
         long printed = 0;
@@ -79,8 +76,8 @@ final class TailCommand extends ServiceCommand implements Runnable {
     private void reportMissed(TailResponse page) {
         long missed = page.missed();
         if (missed > 0) {
-            terminal.warn("missed " + missed
-                            + " messages, because the bridge is faster than this viewer. Narrow --topic.");
+            terminal.warn(
+                    "missed " + missed + " messages, because the bridge is faster than this viewer. Narrow --topic.");
         }
         if (page.gap()) {
             terminal.warn("the tail was interrupted, so an unknown number of messages is missing.");

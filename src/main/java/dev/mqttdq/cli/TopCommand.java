@@ -1,13 +1,12 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Polling;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.BridgeSummary;
 import dev.mqttdq.response.Responses;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -28,7 +26,6 @@ final class TopCommand extends ServiceCommand implements Runnable {
 
     /** Each request keeps the service counting for another minute. */
     private static final long POLL_SECONDS = 20;
-
 
     @Parameters(
             arity = "0..1",
@@ -63,8 +60,8 @@ final class TopCommand extends ServiceCommand implements Runnable {
             throw new CommandFailure(ExitCode.USAGE, "--seconds must not be negative.");
         }
         ServiceClient service = service();
-        String path = ServiceClient.bridgePath(bridge != null ? bridge : onlyBridge(service)) + "/top?limit=" + limit + "&by="
-                + ServiceClient.encode(by);
+        String path = ServiceClient.bridgePath(bridge != null ? bridge : onlyBridge(service)) + "/top?limit=" + limit
+                + "&by=" + ServiceClient.encode(by);
         JsonNode body = service.get(path);
         TopResponse top = Responses.read(body, TopResponse.class);
         long remaining = top.continuous() ? 0 : seconds - top.seconds();

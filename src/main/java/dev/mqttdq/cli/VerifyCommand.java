@@ -1,11 +1,10 @@
 package dev.mqttdq.cli;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.Seconds;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.Verification;
@@ -15,7 +14,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
@@ -26,7 +24,6 @@ import tools.jackson.databind.JsonNode;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:Verified", "1:Failed", "3:Acknowledged, not verified"})
 final class VerifyCommand extends ServiceCommand implements Callable<Integer> {
-
 
     @Parameters(index = "0", paramLabel = "BRIDGE", description = "Name of the bridge.")
     String bridge = "";

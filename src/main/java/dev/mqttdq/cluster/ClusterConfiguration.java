@@ -1,6 +1,5 @@
 package dev.mqttdq.cluster;
 
-import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.cluster.kubernetes.Membership;
 import dev.mqttdq.cluster.kubernetes.StatefulSetMembership;
@@ -16,6 +15,7 @@ import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.Ownership;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -97,7 +97,8 @@ class ClusterConfiguration {
         if (!engine.ownership().isShared()) {
             return new OneInstance();
         }
-        SharedQueuePeers peers = new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
+        SharedQueuePeers peers =
+                new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
         properties.addListener((before, after, diff) -> peers.refresh());
         return peers;
     }

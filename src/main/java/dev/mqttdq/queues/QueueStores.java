@@ -11,7 +11,6 @@ import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
-import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.Ownership;
 import dev.mqttdq.store.partition.PartitionQueues;

@@ -3,7 +3,6 @@ package dev.mqttdq.config;
 import static dev.mqttdq.testkit.Generated.expect;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

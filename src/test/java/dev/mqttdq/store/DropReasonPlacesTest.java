@@ -1,17 +1,19 @@
 package dev.mqttdq.store;
 
-import dev.mqttdq.testkit.Generated;
-import java.util.function.Predicate;
-import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.testkit.Generated;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,7 +44,9 @@ class DropReasonPlacesTest {
     void theManualExplainsEveryReasonOfABridgesDeadLetters() throws IOException {
         assertThat(Files.readString(Path.of("docs/bridges/dead-letters.md")))
                 .as("docs/bridges/dead-letters.md")
-                .contains(labels(DropReason::makesDeadLetter).map(label -> "`" + label + "`").toList());
+                .contains(labels(DropReason::makesDeadLetter)
+                        .map(label -> "`" + label + "`")
+                        .toList());
     }
 
     @Test
@@ -51,7 +55,15 @@ class DropReasonPlacesTest {
         Stream<String> ignored = labels(reason ->
                 reason == DropReason.OVERFLOW || (reason.isIntended() && !ALERTED_ALTHOUGH_INTENDED.contains(reason)));
 
-        Generated.expect(ALERTS, "(?<=drop_reason_total\\{reason!~\")[^\"]*", ignored.collect(joining("|")));
+        String place = "(?<=drop_reason_total\\{reason!~\")[^\"]*";
+        Matcher written = Pattern.compile(place).matcher(Files.readString(ALERTS));
+        // The order does not matter, so the file keeps its own.
+        List<String> order = written.find() ? List.of(written.group().split("\\|")) : List.of();
+
+        Generated.expect(
+                ALERTS,
+                place,
+                ignored.sorted(Comparator.comparingInt(order::indexOf)).collect(joining("|")));
     }
 
     @Test

@@ -1,7 +1,8 @@
 package dev.mqttdq.api.device;
 
-import static dev.mqttdq.api.PluginApi.encode;
 import static dev.mqttdq.api.ApiErrors.badRequest;
+import static dev.mqttdq.api.PluginApi.encode;
+
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.rest.Forwarding;
@@ -16,8 +17,6 @@ import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientList;
 import dev.mqttdq.response.queue.ClientList.Client;
 import jakarta.servlet.http.HttpServletRequest;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

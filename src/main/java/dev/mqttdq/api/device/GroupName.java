@@ -1,13 +1,12 @@
 package dev.mqttdq.api.device;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.message.MessageGroups;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
-import org.springframework.web.server.ResponseStatusException;
 
 /**
  * The group that a request names.
@@ -33,7 +32,8 @@ record GroupName(String value, TopicFilter filter) {
                 || name.contains("+")
                 || name.contains("#")
                 || TopicFilter.problemOf(filter).isPresent()) {
-            throw badRequest("group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
+            throw badRequest(
+                    "group must be the first " + queue.groupLevels() + " levels of a topic, without wildcards");
         }
         return new GroupName(name, new TopicFilter(filter));
     }

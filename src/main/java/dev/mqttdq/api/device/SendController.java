@@ -1,6 +1,7 @@
 package dev.mqttdq.api.device;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.messages.Room;
 import dev.mqttdq.api.rest.Forwarding;
@@ -135,8 +136,7 @@ class SendController {
                     .map(JacksonException.Reference::getPropertyName)
                     .filter(Objects::nonNull)
                     .collect(Collectors.joining("."));
-            throw badRequest(field.isEmpty() ? problem : Printable.of(field) + ": unknown field, or wrong type",
-                    e);
+            throw badRequest(field.isEmpty() ? problem : Printable.of(field) + ": unknown field, or wrong type", e);
         }
     }
 

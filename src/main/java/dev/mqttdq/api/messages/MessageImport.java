@@ -1,6 +1,7 @@
 package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;

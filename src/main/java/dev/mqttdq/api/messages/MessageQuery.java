@@ -1,6 +1,7 @@
 package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.config.value.TimeSyntax;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.catalog.MessageClock;
@@ -9,9 +10,7 @@ import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.springframework.http.HttpStatus;
 import org.springframework.util.StringUtils;
-import org.springframework.web.server.ResponseStatusException;
 
 /**
  * The query parameters that select messages.

@@ -1,8 +1,8 @@
 package dev.mqttdq.api.messages;
 
-import static dev.mqttdq.api.PluginApi.parameter;
-import static dev.mqttdq.api.PluginApi.encode;
 import static dev.mqttdq.api.ApiErrors.badRequest;
+import static dev.mqttdq.api.PluginApi.encode;
+import static dev.mqttdq.api.PluginApi.parameter;
 
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -32,8 +32,6 @@ import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.mqttdq.api.messages;
 
-import static dev.mqttdq.api.PluginApi.parameter;
-import static dev.mqttdq.api.PluginApi.encode;
 import static dev.mqttdq.api.ApiErrors.badRequest;
+import static dev.mqttdq.api.PluginApi.encode;
+import static dev.mqttdq.api.PluginApi.parameter;
 
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -25,8 +25,6 @@ import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -181,9 +179,10 @@ class ReplayController {
             Replays replays = replays(bridge);
             pages = cursor -> page(replays, range, cursor, request);
         } else {
-            String path = "/bridges/" + encode(bridge) + "/replay/messages?topic=" + encode(range.topic().value())
-                    + parameter("from", query.from()) + parameter("to", query.to());
-            pages = cursor -> Responses.read(routing.read(bridge, path + parameter("cursor", cursor), request), MessagePage.class);
+            String path = "/bridges/" + encode(bridge) + "/replay/messages?topic="
+                    + encode(range.topic().value()) + parameter("from", query.from()) + parameter("to", query.to());
+            pages = cursor -> Responses.read(
+                    routing.read(bridge, path + parameter("cursor", cursor), request), MessagePage.class);
         }
         export.stream(
                 bridge + "-delivered.ndjson",

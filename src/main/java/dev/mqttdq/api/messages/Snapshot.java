@@ -1,6 +1,7 @@
 package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.messages.MessageQuery.Period;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessages;

@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.validating;
+
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -282,14 +283,14 @@ class ConfigurationController {
     ResponseEntity<List<Object>> route(@RequestParam String topic, @RequestParam(defaultValue = "") String broker) {
         Configuration configuration = configurations.current().configuration();
         List<String> sources = broker.isEmpty() ? configuration.deviceSources() : List.of(broker);
-            List<Object> routes = new ArrayList<>(validating(() -> Route.of(configuration, topic, sources)));
-            queues.queues().stream()
-                    .map(queue -> queue.definition().settings())
-                    .filter(queue -> sources.contains(queue.sourceName())
-                            && queue.topicFilter().matches(topic))
-                    .forEach(queue -> routes.add(
-                            new QueueRoute(queue.name(), queue.topicFilter().value())));
-            return PluginApi.json(routes);
+        List<Object> routes = new ArrayList<>(validating(() -> Route.of(configuration, topic, sources)));
+        queues.queues().stream()
+                .map(queue -> queue.definition().settings())
+                .filter(queue -> sources.contains(queue.sourceName())
+                        && queue.topicFilter().matches(topic))
+                .forEach(queue -> routes.add(
+                        new QueueRoute(queue.name(), queue.topicFilter().value())));
+        return PluginApi.json(routes);
     }
 
     /** Applies settings that need not be saved yet to a sample topic. */

@@ -2,6 +2,7 @@ package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
 import static dev.mqttdq.api.ApiErrors.validating;
+
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.bridge.BridgeOperations;

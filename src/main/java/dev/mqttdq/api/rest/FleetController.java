@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.fleet.Fleet;
 import dev.mqttdq.fleet.FleetView;
@@ -110,8 +111,8 @@ class FleetController {
                 .filter(order -> order.label().equals(sort.substring(descending ? 1 : 0)))
                 .findFirst()
                 .orElseThrow(() -> badRequest(Stream.of(SiteOrder.values())
-                                .map(SiteOrder::label)
-                                .collect(Collectors.joining(", ", "sort must be one of ", ", optionally after '-'"))))
+                        .map(SiteOrder::label)
+                        .collect(Collectors.joining(", ", "sort must be one of ", ", optionally after '-'"))))
                 .comparator(descending);
     }
 

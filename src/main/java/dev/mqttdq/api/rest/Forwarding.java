@@ -1,11 +1,11 @@
 package dev.mqttdq.api.rest;
 
-import dev.mqttdq.response.messages.Imported;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.queues.placement.Instances.Request;
 import dev.mqttdq.queues.placement.Instances.Response;
 import dev.mqttdq.response.MessageView;
+import dev.mqttdq.response.messages.Imported;
 import dev.mqttdq.store.partition.PartitionQueues;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -22,7 +22,8 @@ public final class Forwarding {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
     /** A part of an import, whose last line can be the largest storable message in Base64. */
-    private static final int MAX_IMPORT_BYTES = Imported.MAX_PART_BYTES + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
+    private static final int MAX_IMPORT_BYTES =
+            Imported.MAX_PART_BYTES + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
 
     private Forwarding() {}
 

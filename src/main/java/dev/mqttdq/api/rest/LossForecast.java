@@ -1,6 +1,5 @@
 package dev.mqttdq.api.rest;
 
-import java.util.function.Supplier;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.config.Configuration;
@@ -33,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -117,7 +117,12 @@ final class LossForecast implements ConfigurationListener {
                         ofExclusions(present, next, candidate),
                         ofTopics(present, next),
                         ofDestination(present, next),
-                        ofDeadLetters("Bridge " + name, "queue.dead_letter_bytes", present.queue().writtenDeadLetterBytes(), next.queue().writtenDeadLetterBytes(), () -> bridges.contents(name)),
+                        ofDeadLetters(
+                                "Bridge " + name,
+                                "queue.dead_letter_bytes",
+                                present.queue().writtenDeadLetterBytes(),
+                                next.queue().writtenDeadLetterBytes(),
+                                () -> bridges.contents(name)),
                         ofCopies(present, next))
                 .flatMap(Optional::stream)
                 .toList();
@@ -312,7 +317,11 @@ final class LossForecast implements ConfigurationListener {
             String subject, String setting, long present, long next, Supplier<QueueContents> contents) {
         long limit = StorageSettings.deadLetterBytes(next);
         String condition = next < 0 && !isOnKafka() ? ", once less than a third of the volume is free" : "";
-        return new Consequence(subject, DROPS, DEAD_LETTERS, () -> contents.get().deadLetters().messages())
+        return new Consequence(
+                        subject,
+                        DROPS,
+                        DEAD_LETTERS,
+                        () -> contents.get().deadLetters().messages())
                 .addIf(
                         next != present && (present < 0 || limit < present),
                         setting + condition,
@@ -400,10 +409,12 @@ final class LossForecast implements ConfigurationListener {
                 stored -> stored.abovePerKey(
                         next.maxGroupMessages(), message -> Objects.requireNonNull(next.groupOf(message.topic()))));
         Optional<String> letters = ofDeadLetters(
-                subject, "dead_letter_bytes", present.writtenDeadLetterBytes(), next.writtenDeadLetterBytes(), () -> queues.contents(name));
-        return Stream.of(backlog.describe(), letters)
-                .flatMap(Optional::stream)
-                .toList();
+                subject,
+                "dead_letter_bytes",
+                present.writtenDeadLetterBytes(),
+                next.writtenDeadLetterBytes(),
+                () -> queues.contents(name));
+        return Stream.of(backlog.describe(), letters).flatMap(Optional::stream).toList();
     }
 
     private static long dropsAbove(WhenFull whenFull, long limit) {

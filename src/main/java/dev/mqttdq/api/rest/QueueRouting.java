@@ -16,8 +16,6 @@ import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.queue.QueuePage;
 import jakarta.servlet.http.HttpServletRequest;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

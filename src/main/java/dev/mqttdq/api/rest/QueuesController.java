@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.Paging;
@@ -285,8 +286,7 @@ class QueuesController {
         GroupQuery.Order order = Stream.of(GroupQuery.Order.values())
                 .filter(one -> one.label().equals(sort))
                 .findFirst()
-                .orElseThrow(
-                        () -> badRequest("sort must be name, backlog or age"));
+                .orElseThrow(() -> badRequest("sort must be name, backlog or age"));
         if (order != GroupQuery.Order.NAME) {
             // A ranking changes between two requests, so it has only one page.
             if (cursor != null) {
@@ -394,7 +394,8 @@ class QueuesController {
                 return body;
             }
         } catch (JacksonException e) {
-            throw badRequest(String.format(
+            throw badRequest(
+                    String.format(
                             Locale.ROOT,
                             "Invalid JSON at line %d, column %d",
                             e.getLocation().getLineNr(),

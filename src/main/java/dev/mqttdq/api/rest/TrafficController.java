@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.ApiErrors;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
@@ -18,8 +19,6 @@ import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.traffic.Tail;
 import dev.mqttdq.traffic.TrafficMonitor;
 import jakarta.servlet.http.HttpServletRequest;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +35,6 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
-import org.springframework.web.server.ResponseStatusException;
 import tools.jackson.databind.JsonNode;
 
 /**

@@ -1,6 +1,7 @@
 package dev.mqttdq.api.rest;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
+
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.verify.Verifier;

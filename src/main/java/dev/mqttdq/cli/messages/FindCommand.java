@@ -1,11 +1,11 @@
 package dev.mqttdq.cli.messages;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.QueueList;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.cli.support.TimeRange;
 import java.util.ArrayList;
@@ -20,7 +20,6 @@ import tools.jackson.databind.JsonNode;
 
 @Command(name = "find", description = "Search the backlog, the dead letters and the kept messages, oldest first.")
 final class FindCommand extends ServiceCommand implements Callable<Integer> {
-
 
     @Parameters(
             index = "0",

@@ -1,11 +1,11 @@
 package dev.mqttdq.cli.messages;
 
-import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.BridgeOrQueue;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.Confirmation;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.ServiceClient;
+import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.messages.Imported;
@@ -31,7 +31,6 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
 
     /** Live messages wait while a part is written, and an interruption duplicates up to one part. */
     private static final int PART_BYTES = Imported.MAX_PART_BYTES / 4;
-
 
     @Mixin
     BridgeOrQueue target = new BridgeOrQueue();
@@ -116,8 +115,8 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
         }
         String origin = origins.isEmpty() ? "their own bridge" : String.join(", ", origins);
         terminal.warn(target.name() + " would publish " + otherTopics + " of "
-                        + messages + " messages under other topics than " + origin + ": " + topicExample
-                        + ". Check its remote_topic and strip_prefix.");
+                + messages + " messages under other topics than " + origin + ": " + topicExample
+                + ". Check its remote_topic and strip_prefix.");
         if (!yes && Confirmation.isPossible(terminal)) {
             Confirmation.require(terminal, "Import them anyway?");
         }

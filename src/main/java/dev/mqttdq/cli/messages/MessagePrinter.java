@@ -3,7 +3,6 @@ package dev.mqttdq.cli.messages;
 import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
-import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.response.MessageView;

@@ -112,8 +112,7 @@ public final class MessagesCommand {
     /** Uses standard error, so that the result stays the only line for scripts. */
     private void printDetails(Deleted result, boolean queue) {
         if (result.topics() != null) {
-            result.topics()
-                    .forEach((id, topic) -> terminal.inform("Deleted " + id + ": " + topic));
+            result.topics().forEach((id, topic) -> terminal.inform("Deleted " + id + ": " + topic));
         }
         if (result.inflight() > 0) {
             terminal.inform("Cancelled in flight: " + result.inflight() + ". The consumer may already have them.");
@@ -131,8 +130,7 @@ public final class MessagesCommand {
             String letter = topicOf(service, path + "?state=dead", id);
             String queued = letter == null ? null : topicOf(service, path + "?state=waiting", id);
             if (queued != null) {
-                terminal.inform(
-                                id + " is a queued message (" + queued + ") and a dead letter (" + letter + ").");
+                terminal.inform(id + " is a queued message (" + queued + ") and a dead letter (" + letter + ").");
                 shared = true;
             }
         }
@@ -169,8 +167,7 @@ public final class MessagesCommand {
         if (expiry != null) {
             message.putObject("properties").put("message_expiry_interval", expiry);
         }
-        address.client(terminal)
-                .post(ServiceClient.queuePath(queue) + "/messages", Json.line(message));
+        address.client(terminal).post(ServiceClient.queuePath(queue) + "/messages", Json.line(message));
         terminal.print("Stored the message in queue " + queue + ".");
     }
 

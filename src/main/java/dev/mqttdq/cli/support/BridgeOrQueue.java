@@ -39,5 +39,4 @@ public final class BridgeOrQueue {
     public String path(ServiceClient service) {
         return isQueue(service) ? ServiceClient.queuePath(name) : ServiceClient.bridgePath(name);
     }
-
 }

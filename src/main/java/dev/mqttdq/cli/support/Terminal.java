@@ -1,6 +1,5 @@
 package dev.mqttdq.cli.support;
 
-import tools.jackson.databind.JsonNode;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.MessageView;
 import java.io.InputStream;
@@ -13,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** The standard streams and environment variables of a command. */
 public record Terminal(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {

@@ -1,14 +1,14 @@
 package dev.mqttdq.store.kafka;
 
-import dev.mqttdq.store.kafka.ownership.UnitTable;
-import dev.mqttdq.store.kafka.ownership.Members;
-import dev.mqttdq.store.StorageException;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.kafka.catalog.KafkaCatalog;
+import dev.mqttdq.store.kafka.ownership.Members;
+import dev.mqttdq.store.kafka.ownership.UnitTable;
 import dev.mqttdq.store.kafka.ownership.UnitTable.Generation;
 import dev.mqttdq.store.kafka.ownership.UnitTable.Unit;
 import dev.mqttdq.store.kafka.ownership.UnitTableStore;

@@ -1,11 +1,9 @@
 package dev.mqttdq.store.kafka;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import dev.mqttdq.store.engine.BridgeLogs;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.append;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.connected;
 import static dev.mqttdq.store.kafka.KafkaTestEngines.owned;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +14,7 @@ import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.QueueCounters;
+import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.kafka.catalog.CatalogView;
 import dev.mqttdq.store.kafka.client.KafkaErrors;
 import dev.mqttdq.store.kafka.log.LogEntry;
@@ -33,6 +32,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterEach;
@@ -196,7 +196,7 @@ class KafkaEngineIT {
     }
 
     @Test
-    void aBacklogIsRecoveredOnlyOnceEveryInstanceReadsTheMark() {
+    void aBacklogIsRecoveredOnlyOnceEveryInstanceReadsTheMark() throws Exception {
         BridgeLogs bridges = engine.bridgeLogs();
         LogId former = owned(engine, KafkaBridgeLogs.root("former"));
         LogId current = owned(engine, KafkaBridgeLogs.root("current"));
@@ -217,12 +217,14 @@ class KafkaEngineIT {
         assertThat(engine.units.table().version()).isEqualTo(2);
     }
 
-    private void sendHeartbeatOfRelease015(boolean left) {
+    private void sendHeartbeatOfRelease015(boolean left) throws Exception {
         String heartbeat = """
                 {"instance":"old","node":"old","host":"unused.invalid","port":1,"slots":[],"settings":{},"left":%s}
                 """.formatted(left);
-        try (KafkaProducer<byte[], byte[]> producer = KafkaTestEngines.clients(kafka, deployment).bestEffortProducer()) {
-            KafkaCluster.get(producer.send(new ProducerRecord<>(deployment + ".members", heartbeat.getBytes(UTF_8))));
+        try (KafkaProducer<byte[], byte[]> producer =
+                KafkaTestEngines.clients(kafka, deployment).bestEffortProducer()) {
+            producer.send(new ProducerRecord<>(deployment + ".members", heartbeat.getBytes(UTF_8)))
+                    .get();
         }
     }
 

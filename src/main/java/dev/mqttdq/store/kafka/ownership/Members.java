@@ -1,12 +1,12 @@
 package dev.mqttdq.store.kafka.ownership;
 
-import java.util.Objects;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.store.engine.Ownership.Member;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

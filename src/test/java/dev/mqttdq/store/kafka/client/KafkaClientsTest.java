@@ -1,6 +1,5 @@
 package dev.mqttdq.store.kafka.client;
 
-import dev.mqttdq.store.kafka.ownership.UnitTable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +8,7 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.store.kafka.KafkaTestEngines;
 import dev.mqttdq.store.kafka.ownership.Members;
+import dev.mqttdq.store.kafka.ownership.UnitTable;
 import dev.mqttdq.testkit.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

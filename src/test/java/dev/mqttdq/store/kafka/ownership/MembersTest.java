@@ -17,7 +17,8 @@ class MembersTest {
             new Members("self", () -> Duration.ofSeconds(6), () -> TimeUnit.SECONDS.toNanos(seconds));
 
     private static Members.Heartbeat heartbeat(String instance, String digest, boolean left) {
-        return new Members.Heartbeat(instance, instance, instance, 1, List.of(1), Map.of("bridge", digest), left, UnitTable.VERSION);
+        return new Members.Heartbeat(
+                instance, instance, instance, 1, List.of(1), Map.of("bridge", digest), left, UnitTable.VERSION);
     }
 
     private void pass(int count) {

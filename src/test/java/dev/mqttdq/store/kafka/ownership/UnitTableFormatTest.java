@@ -1,8 +1,8 @@
 package dev.mqttdq.store.kafka.ownership;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mqttdq.store.kafka.ownership.UnitTable.Generation;
 import java.io.IOException;
@@ -20,7 +20,8 @@ class UnitTableFormatTest {
     private static final Path VERSION_2 = Path.of("src/test/upgrade/kafka-units-2.json");
 
     private static String rewritten(String document) {
-        return new String(UnitTable.decode(Optional.of(document.getBytes(UTF_8))).encode(), UTF_8);
+        return new String(
+                UnitTable.decode(Optional.of(document.getBytes(UTF_8))).encode(), UTF_8);
     }
 
     private static List<Generation> generations(String document) {
@@ -56,7 +57,8 @@ class UnitTableFormatTest {
         String plain = Files.readString(FIXTURE).strip();
         String recovered = Files.readString(VERSION_2).strip();
 
-        assertThat(rewritten(plain.replace("false}", "false,\"recovered\":true}"))).isEqualTo(recovered);
+        assertThat(rewritten(plain.replace("false}", "false,\"recovered\":true}")))
+                .isEqualTo(recovered);
         assertThat(rewritten(recovered.replace(",\"recovered\":true", ""))).isEqualTo(plain);
     }
 
