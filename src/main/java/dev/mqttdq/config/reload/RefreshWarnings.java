@@ -14,7 +14,8 @@ import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Collects the warnings of Spring Cloud Kubernetes during one refresh, instead of logging them. It reports the cause of
- * a failed read in no other way, and logs two stack traces for each attempt. Other threads are not affected.
+ * a failed read in no other way, and logs two stack traces for each attempt. Its {@code fail-fast} option would throw
+ * the cause, but one unreadable source would then also prevent the start. Other threads are not affected.
  */
 final class RefreshWarnings extends TurboFilter {
 
