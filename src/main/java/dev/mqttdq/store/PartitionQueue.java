@@ -123,6 +123,12 @@ public interface PartitionQueue extends AutoCloseable {
      */
     void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
 
+    /**
+     * Like {@link #browse}, but only for the messages of rare topics, dispatched or not. Each unsettled message that
+     * precedes one of them on its topic is in the result too, or among the known offsets.
+     */
+    CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes);
+
     /** Sets whether {@link #pollGroups} serves a group, which need not have messages yet. */
     void requestGroup(String group, boolean requested);
 

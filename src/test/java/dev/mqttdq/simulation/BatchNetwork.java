@@ -29,7 +29,7 @@ final class BatchNetwork implements AutoCloseable {
 
     private final Random random = new Random(1);
     private final Scheduler scheduler = new Scheduler(random);
-    private final Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
+    final Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
     private final AnnotationConfigApplicationContext context =
             new AnnotationConfigApplicationContext(Simulator.Flows.class);
     private final LogCapture logs = new LogCapture(scheduler, new Trace(scheduler));

@@ -53,11 +53,22 @@ final class BatchRelay {
         try {
             BatchCodec.Batch batch = BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES);
             broker.trace.accept(batch.header().toString());
+            batch.previewed().forEach(ledger::previewed);
             return new Message(
                     topic,
                     qos,
                     payload,
                     batch.messages().stream().map(ledger::ofBatch).toList());
+        } catch (InvalidBatchException e) {
+            throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
+        }
+    }
+
+    static boolean hasPreviews(byte[] payload) {
+        try {
+            return !BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES)
+                    .previewed()
+                    .isEmpty();
         } catch (InvalidBatchException e) {
             throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
         }

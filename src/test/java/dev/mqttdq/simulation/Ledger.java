@@ -68,6 +68,10 @@ final class Ledger {
     private final Map<String, Message> lastDelivered = new HashMap<>();
     private final Map<String, Message> lastRetained = new HashMap<>();
     private final Map<String, Message> newestWritten = new HashMap<>();
+
+    /** By topic. After a redelivery, it is older than the newest. */
+    private final Map<String, Message> lastWritten = new HashMap<>();
+
     private final Map<String, Message> newestStored = new HashMap<>();
     private final Map<String, Long> lastDeliveryAt = new HashMap<>();
     private final Map<String, Long> noSubscriberAt = new HashMap<>();
@@ -342,6 +346,11 @@ final class Ledger {
         return ordering.isOvertaken(message) || ordering.isExempt(message);
     }
 
+    void previewed(ApplicationMessage preview) {
+        trace.add("a preview of " + ofBatch(preview));
+        reach.occurred(Event.PREVIEW);
+    }
+
     /** Later batches may pass this one, unless receipts keep the order. */
     void batchReordered(Message batch) {
         if (!routes.apply(batch.route).receipts()) {
@@ -414,6 +423,7 @@ final class Ledger {
         if (!routes.apply(message.route).batched()) {
             duplicates.queued(message);
         }
+        lastWritten.put(message.topic, message);
         newestWritten.merge(message.topic, message, (one, other) -> one.id > other.id ? one : other);
     }
 
@@ -605,10 +615,12 @@ final class Ledger {
             // Recovery has found an interrupted append. Whatever its QoS, the value that replaces another must arrive.
             message.needsSuccessor = true;
             dropped(message, Event.REPLACED);
+        } else if (route.keepsLatest() && message.qos != 1 && lastWritten.get(message.topic).id < message.id) {
+            // A redelivery arrives last, as at any subscriber. The newer message is not stored again with its QoS.
+            message.excuse("an older message was redelivered after it, and replaced it");
         } else {
             // A second copy may replace the first, and a redelivery a newer message that the source will resend too.
-            // The message
-            // then stays pending.
+            // The message then stays pending.
             require(
                     replaceable && (message.writes > 1 || !message.acknowledged),
                     "%s was settled, but neither delivered nor dead-lettered",

@@ -32,6 +32,7 @@ class SimulationTest {
     private static final long RECEIPT_BEHIND_INBOUND_MESSAGES = 101_000_000_485L;
     private static final long QOS_2_ON_A_FLAPPING_LINK = 104_000_000_221L;
     private static final long GATED_ON_A_FLAPPING_LINK = 106_200_000_274L;
+    private static final long REDELIVERY_BEHIND_QOS_2 = 165_010_000_004L;
     static final long ACKNOWLEDGED_AFTER_RECONNECT = 548;
 
     private final Simulator simulator = new Simulator();
@@ -72,6 +73,7 @@ class SimulationTest {
                                 RECEIPT_BEHIND_INBOUND_MESSAGES,
                                 QOS_2_ON_A_FLAPPING_LINK,
                                 GATED_ON_A_FLAPPING_LINK,
+                                REDELIVERY_BEHIND_QOS_2,
                                 ACKNOWLEDGED_AFTER_RECONNECT))
                 .distinct();
     }

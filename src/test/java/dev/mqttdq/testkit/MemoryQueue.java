@@ -324,6 +324,11 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
+    public CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes) {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
     public void requestGroup(String group, boolean requested) {}
 
     @Override

@@ -19,7 +19,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching
  *     subscribers"
  * @param setAside Messages that are now in the queues which were set aside by disabling the bridge
- * @param sentFirst Published messages that went ahead of an older backlog, as a rare topic or with live_first
+ * @param sentFirst Messages that went ahead of an older backlog, as a rare topic or with live_first
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(

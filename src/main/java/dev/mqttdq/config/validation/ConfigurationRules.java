@@ -169,7 +169,8 @@ public final class ConfigurationRules {
             findings.refuse(key, "cannot be true with topic_interval_ms, which thins messages in the order of arrival");
         } else if (bridge.batch().isEnabled()) {
             findings.refuse(
-                    key, "cannot be true with batch.topic, because the receiver recognizes duplicates by their order");
+                    key,
+                    "cannot be true with batch.topic, because a batch that overtakes the backlog has to be sent twice");
         }
     }
 

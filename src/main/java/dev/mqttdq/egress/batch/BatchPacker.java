@@ -44,6 +44,7 @@ final class BatchPacker {
     private static final long READ_WAIT = Duration.ofMillis(250).toNanos();
 
     /**
+     * @param sections empty in a batch of {@link Previews}
      * @param bytesBefore the size of its messages as separate packets
      * @param expires whether any of its messages has a Message Expiry Interval
      */
@@ -238,9 +239,7 @@ final class BatchPacker {
     @Nullable
     Packed next(long maxBytes, long maxPayload, @Nullable StreamCursor only) {
         number++;
-        // The receiver holds the batch topic once for each message, with up to two bytes per character.
-        int topicLength = Objects.requireNonNull(settings.get().batch().topic()).length();
-        int maxMessages = (int) (MAX_WEIGHT / (2L * (topicLength + 1)));
+        int maxMessages = maxMessages();
         List<StreamCursor> from = only == null
                 ? cursors().stream().filter(cursor -> !cursor.mustSendAlone()).toList()
                 : List.of(only);
@@ -270,6 +269,12 @@ final class BatchPacker {
                 return packed;
             }
         }
+    }
+
+    /** The receiver holds the batch topic once for each message, with up to two bytes per character. */
+    int maxMessages() {
+        int topicLength = Objects.requireNonNull(settings.get().batch().topic()).length();
+        return (int) (MAX_WEIGHT / (2L * (topicLength + 1)));
     }
 
     /** A small batch compresses worse than a full one, so it may only lower the estimate. */
@@ -338,7 +343,7 @@ final class BatchPacker {
         }
     }
 
-    private Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
+    Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
         if (context.sending().excluded().test(stored.message().topic())) {
             return Outgoing.excluded();
         }
@@ -367,6 +372,16 @@ final class BatchPacker {
         return message.expiringWithin((leftMillis + 999) / 1000, nowMillis);
     }
 
+    ApplicationMessage asPacked(StoredMessage stored, OutboundPublish publish) {
+        return new ApplicationMessage(
+                publish.topic(),
+                publish.payload(),
+                publish.qos(),
+                publish.retain(),
+                context.arrivalMillis(stored),
+                publish.properties());
+    }
+
     private Packed pack(List<Share> shares) {
         List<StreamCursor.Section> sections = new ArrayList<>();
         List<ApplicationMessage> messages = new ArrayList<>();
@@ -375,14 +390,7 @@ final class BatchPacker {
             sections.add(share.cursor.section(share.stored));
             for (int i = 0; i < share.stored.size(); i++) {
                 OutboundPublish publish = share.mapped.get(i);
-                long arrival = context.arrivalMillis(share.stored.get(i));
-                messages.add(new ApplicationMessage(
-                        publish.topic(),
-                        publish.payload(),
-                        publish.qos(),
-                        publish.retain(),
-                        arrival,
-                        publish.properties()));
+                messages.add(asPacked(share.stored.get(i), publish));
                 bytesBefore += publish.packetSize();
             }
         }
@@ -391,7 +399,8 @@ final class BatchPacker {
                 number,
                 settings.get().batch().receipts(),
                 conflicts.isRecent(context.runtime().loop().nanoTime()),
-                sections.stream().map(section -> section.header()).toList());
+                sections.stream().map(section -> section.header()).toList(),
+                List.of());
         boolean expires =
                 messages.stream().anyMatch(message -> message.properties().messageExpiry() != null);
         byte[] payload = BatchCodec.encode(new BatchCodec.Batch(header, messages));

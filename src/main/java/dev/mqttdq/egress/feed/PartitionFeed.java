@@ -165,6 +165,11 @@ public final class PartitionFeed {
         parked.resumeHeldBack();
     }
 
+    /** Whether a former partition may still have older messages of its topics. */
+    public boolean hasPredecessors() {
+        return !predecessors.isEmpty();
+    }
+
     private boolean isHeldBack(String topic) {
         return !predecessors.isEmpty() && predecessors.stream().anyMatch(former -> former.holds(topic));
     }

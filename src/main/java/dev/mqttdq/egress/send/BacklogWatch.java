@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Has the partitions of a connector {@linkplain PartitionQueue#scan scan} their backlogs. It decides whether messages
  * go ahead, and passes the rate at which none expires on to the {@link DrainPace}. Belongs to the connector's loop.
  */
-final class BacklogWatch {
+public final class BacklogWatch {
 
     private static final Logger log = LoggerFactory.getLogger(BacklogWatch.class);
 
@@ -50,14 +51,14 @@ final class BacklogWatch {
 
     private final ConnectorContext context;
     private final Sender.Parts parts;
-    private final PacedFeeds paced;
+    private final Predicate<PartitionFeed> isPaced;
     private final Map<PartitionFeed, Backlog> backlogs = new HashMap<>();
     private boolean wasSending;
     private long nextCheckNanos;
 
-    BacklogWatch(Sender.Parts parts, PacedFeeds paced) {
+    public BacklogWatch(Sender.Parts parts, Predicate<PartitionFeed> isPaced) {
         this.parts = parts;
-        this.paced = paced;
+        this.isPaced = isPaced;
         context = parts.context();
         nextCheckNanos = parts.loop().nanoTime();
         // The scan of a replaced connector ends with the first check, unless there is a backlog.
@@ -65,13 +66,13 @@ final class BacklogWatch {
     }
 
     /** Call it before each turn of sending, and about once a second while nothing can be sent. */
-    void check(BridgeSettings settings, boolean sending, long nowNanos) {
+    public void check(BridgeSettings settings, boolean sending, long nowNanos) {
         if (sending == wasSending && nowNanos - nextCheckNanos < 0) {
             return;
         }
         nextCheckNanos = nowNanos + CHECK.toNanos();
         for (PartitionFeed feed : parts.feeds().all()) {
-            if (hasBacklog(feed)) {
+            if (hasBacklog(feed, settings)) {
                 Backlog backlog = backlogs.computeIfAbsent(feed, any -> new Backlog());
                 if (sending) {
                     measure(feed, backlog, settings, nowNanos);
@@ -95,14 +96,18 @@ final class BacklogWatch {
         }
     }
 
-    private boolean hasBacklog(PartitionFeed feed) {
+    private boolean hasBacklog(PartitionFeed feed, BridgeSettings settings) {
+        if (settings.batch().isEnabled() && feed.unparked() == 0) {
+            // The messages only wait for batch.max_delay, or for their receipt.
+            return false;
+        }
         PartitionSnapshot stored = feed.queue().snapshot();
         if (stored.messages() == 0 || stored.oldestArrivalMillis() == 0) {
             return false;
         }
         InstantSource clock = context.runtime().messageClock();
         long ageMillis = clock.millis() - AgeClock.corrected(clock, stored.oldestArrivalMillis());
-        return ageMillis >= BACKLOG_MILLIS || paced.contains(feed);
+        return ageMillis >= BACKLOG_MILLIS || isPaced.test(feed);
     }
 
     /** A drain stays long until it ends, so that rare topics also overtake its last seconds. */
@@ -123,7 +128,8 @@ final class BacklogWatch {
 
     private void request(PartitionFeed feed, Backlog backlog, BridgeSettings settings, boolean sending) {
         boolean rareTopics = backlog.isLong && settings.sendsRareTopicsFirst() && !feed.ordersAllTopics();
-        Overtaking overtaking = new Overtaking(rareTopics, sending && settings.liveFirst());
+        Overtaking overtaking = new Overtaking(
+                rareTopics, sending && settings.liveFirst(), settings.batch().isEnabled());
         // During an outage, the partition follows its appends without being asked.
         if (overtaking.equals(backlog.requested) && (!sending || backlog.awaitsResult)) {
             return;
@@ -145,7 +151,7 @@ final class BacklogWatch {
     }
 
     /** Whether the store may send messages of the feed ahead. */
-    boolean isScanned(PartitionFeed feed) {
+    public boolean isScanned(PartitionFeed feed) {
         return !backlogs.isEmpty() && backlogs.containsKey(feed);
     }
 

@@ -72,7 +72,7 @@ public final class MessageSender extends Sender<Delivery> {
         if (settings.pacesBacklog() && context.pace().startsWithUnknownAges()) {
             feeds.forEach(feed -> paced.add(feed, now()));
         }
-        backlogs = new BacklogWatch(parts, paced);
+        backlogs = new BacklogWatch(parts, paced::contains);
         subscribers = new SubscriberWatch(parts, settings, inflight, outcomes(), backlogs);
         nextSlotCheckNanos = now();
     }

@@ -30,6 +30,12 @@ final class StreamPositions {
     static final int MAX_TOPIC_CHARS = 2 << 20;
 
     private static final int MAX_RANGES = 16;
+
+    /** Each commit saves the previewed positions of its streams again, until the history has reached them. */
+    private static final int MAX_PREVIEWED_PER_STREAM = 512;
+
+    private static final int MAX_PREVIEWED = 50_000;
+
     private static final long MAX_IDLE_MILLIS = Duration.ofDays(30).toMillis();
     private static final long MAX_GAP_MILLIS = Duration.ofMinutes(1).toMillis();
 
@@ -42,7 +48,7 @@ final class StreamPositions {
         /** Covered by sections that were stored whole. Only these continue the stream and are confirmed. */
         private PositionSet complete = new PositionSet();
 
-        /** Found on disk after a crash, without the rest of their section. */
+        /** Stored without their section: from a preview, or found on disk after a crash. */
         private PositionSet partial = new PositionSet();
 
         private long seenAtMillis;
@@ -123,7 +129,13 @@ final class StreamPositions {
             return stored;
         }
 
-        void recovered(long position) {
+        /** Behind later messages of the stream, a preview could replace a newer value. */
+        boolean acceptsPreview(long position) {
+            boolean isNew = !partial.contains(position) && !complete.reaches(position) && !isSuperseded(position);
+            return isNew && partial.rangeCount() < MAX_PREVIEWED_PER_STREAM;
+        }
+
+        void addAlone(long position) {
             if (!complete.contains(position)) {
                 partial.add(position);
             }
@@ -158,6 +170,15 @@ final class StreamPositions {
         stream.successors = 0;
         changed.add(stream);
         return stream;
+    }
+
+    /** The number of further previews that all streams together may remember. */
+    int roomForPreviews() {
+        return MAX_PREVIEWED
+                - byTopic.values().stream()
+                        .flatMap(ofTopic -> ofTopic.values().stream())
+                        .mapToInt(stream -> stream.partial.rangeCount())
+                        .sum();
     }
 
     private static Stream first(Map<String, Stream> ofTopic) {

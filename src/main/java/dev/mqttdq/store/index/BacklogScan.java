@@ -30,6 +30,14 @@ public final class BacklogScan {
     /** Messages that do not go ahead leave gaps between the settled ones, and those take memory. */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps() / 2;
 
+    private static final int MAX_RARE_AT_ONCE = 1_000;
+
+    /** Leaves a receiver of batches room to remember as many new messages. */
+    private static final int MAX_RARE_SENT_TWICE = 250;
+
+    /** Sending them twice then adds at most a twentieth to the drain. */
+    private static final int QUEUED_PER_SENT_TWICE = 20;
+
     private final SettledOffsets settled;
     private final InstantSource clock;
     private final IndexBudget budget;
@@ -81,7 +89,8 @@ public final class BacklogScan {
             nextOffset = endOffset;
         }
         if (nextOffset == endOffset && overtaking.rareTopics()) {
-            rareTopics.beginChoosing();
+            long affordable = Math.min(MAX_RARE_SENT_TWICE, (endOffset - settled.low()) / QUEUED_PER_SENT_TWICE);
+            rareTopics.beginChoosing(overtaking.sentTwice() ? (int) affordable : MAX_RARE_AT_ONCE);
         }
     }
 
@@ -165,6 +174,11 @@ public final class BacklogScan {
             next = chosen.ceiling(dueFrom);
         }
         return Math.min(next, fresh.ceiling(0));
+    }
+
+    /** The lowest chosen offset from this one on, dispatched or not; or {@link Long#MAX_VALUE}. */
+    public long nextChosen(long from) {
+        return chosen.ceiling(from);
     }
 
     public void dispatchedAhead(long offset) {

@@ -20,8 +20,6 @@ final class RareTopics {
     /** A topic with more queued messages is never rare. */
     private static final int MAX_RARE_MESSAGES = 100;
 
-    private static final int MAX_CHOSEN_AT_ONCE = 1_000;
-
     /** Each message that has gone first leaves a gap in the settled offsets, until the history has reached it. */
     private static final int MAX_CHOSEN_LATER = 4_000;
 
@@ -187,13 +185,13 @@ final class RareTopics {
      * Chooses the rare topics, and their further messages from now on. Topics with equal counts are chosen together or
      * not at all, so that topics with IDs keep their order. Does nothing if it is choosing already.
      */
-    void beginChoosing() {
+    void beginChoosing(int maxMessages) {
         if (threshold >= 0) {
             return;
         }
         topics.values().forEach(this::forgetSettled);
         chosenLater.clear();
-        threshold = highestCountWithin(messagesByCount(), MAX_CHOSEN_AT_ONCE);
+        threshold = highestCountWithin(messagesByCount(), maxMessages);
         for (Topic topic : topics.values()) {
             topic.chosen = !topic.busy && topic.count <= threshold;
             topic.chosenLater = 0;

@@ -92,6 +92,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes) {
+        return submit(content -> content.browseAhead(known, maxBytes));
+    }
+
+    @Override
     public void requestGroup(String group, boolean requested) {
         if (requested) {
             inbox.offer(() -> {

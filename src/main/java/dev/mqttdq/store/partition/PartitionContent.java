@@ -381,6 +381,23 @@ final class PartitionContent {
         return found;
     }
 
+    /** See {@link PartitionQueue#browseAhead}. */
+    List<StoredMessage> browseAhead(Set<Long> known, long maxBytes) {
+        List<StoredMessage> found = new ArrayList<>();
+        BacklogScan current = scan;
+        long bytes = 0;
+        long offset = settled.low() - 1;
+        while (current != null && bytes < maxBytes && (offset = current.nextChosen(offset + 1)) < log.endOffset()) {
+            StoredRecord record = known.contains(offset) ? null : unsettledRecord(offset);
+            StoredMessage message = record == null ? null : decode(record);
+            if (message != null) {
+                found.add(message);
+                bytes += message.message().weight();
+            }
+        }
+        return found;
+    }
+
     /** Settles those of the messages that are neither dispatched nor settled, and returns their number. */
     int settleQueued(List<Long> offsets, Settlement settlement) {
         int count = 0;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class BacklogScanTest {
 
-    private static final Overtaking RARE = new Overtaking(true, false);
+    private static final Overtaking RARE = new Overtaking(true, false, false);
 
     private final SettledOffsets settled = new SettledOffsets(0);
     private final List<String> topics = new ArrayList<>();
@@ -82,7 +82,7 @@ class BacklogScanTest {
     @Test
     void sparkplugNeverGoesFirst() {
         store("reading", 500);
-        configure(new Overtaking(true, true), Long.MAX_VALUE);
+        configure(new Overtaking(true, true, false), Long.MAX_VALUE);
 
         store("spBv1.0/plant/NDEATH/edge", 1);
 

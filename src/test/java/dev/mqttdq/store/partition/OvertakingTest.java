@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class OvertakingTest extends EngineContract {
 
     private static final long ALARM = 150;
-    private static final Overtaking RARE = new Overtaking(true, false);
+    private static final Overtaking RARE = new Overtaking(true, false, false);
 
     @Test
     void aRareTopicIsDispatchedAheadAndOnlyOnce() {
@@ -49,7 +49,7 @@ class OvertakingTest extends EngineContract {
 
     @Test
     void aNewMessageGoesAheadOfItsOwnTopicIfAskedTo() {
-        try (QueueFixture fixture = openBacklog(new Overtaking(false, true))) {
+        try (QueueFixture fixture = openBacklog(new Overtaking(false, true, false))) {
             fixture.append(message("reading", 1_000));
 
             assertThat(takeAhead(fixture)).extracting(StoredMessage::offset).containsExactly(201L);
