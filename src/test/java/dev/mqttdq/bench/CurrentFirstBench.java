@@ -26,6 +26,7 @@ final class CurrentFirstBench {
 
     private static final int PAYLOAD_BYTES = 256;
     private static final int SLOW_BACKLOG = Scale.of(10_000, 100);
+    private static final int PACED_BACKLOG = Scale.of(20_000, 200);
     private static final int MIXED_MESSAGES = Scale.of(640, 20);
     private static final String ALARM = "devices/alarm";
 
@@ -80,6 +81,9 @@ final class CurrentFirstBench {
                 mixedQos(true),
                 "mosquitto",
                 mixedQos(false));
+        System.out.printf(
+                "| Disk writes while %,d messages drain beside 10 new ones a second, with `live_first` | %.1f MB | Without: %.1f MB |%n",
+                PACED_BACKLOG, megabytesWrittenInDrain(true), megabytesWrittenInDrain(false));
         System.out.printf(
                 "| An alarm among %,d readings, after a restart with a 128 MB heap | %.2f s | |%n",
                 readings, alarmAfterRestart(readings));
@@ -165,6 +169,29 @@ final class CurrentFirstBench {
                 TimeUnit.MILLISECONDS.sleep(30);
             }
             return secondsUntil(began, () -> subscriber.log().distinct() == MIXED_MESSAGES);
+        }
+    }
+
+    private static double megabytesWrittenInDrain(boolean liveFirst) throws Exception {
+        try (Mosquitto remote = LinkBench.broker(20);
+                Mosquitto local = LinkBench.broker(1_000);
+                Site site = Site.of(local, remote.port(), "max_publish_rate = 200, live_first = " + liveFirst);
+                ServiceProcess service = site.builder.start().awaitReady();
+                Subscriber subscriber = Subscriber.to(remote, "devices/#");
+                LoadClient publisher = new LoadClient(local.port(), "publisher");
+                Publisher device = Publisher.to(local)) {
+            service.status().awaitOk("bulk");
+            LinkBench.operate(service, "pause");
+            publisher.publish(PACED_BACKLOG, 1, PAYLOAD_BYTES);
+            service.status().await("bulk", stats -> stats.enqueue() >= PACED_BACKLOG);
+            TimeUnit.SECONDS.sleep(Scale.of(10, 0));
+            long before = DeviceQueuesBench.writtenBytes(service);
+            LinkBench.operate(service, "resume");
+            for (int live = 0; subscriber.log().size() < PACED_BACKLOG + live; live++) {
+                device.publish("devices/" + live % 16 + "/temperature", 1);
+                TimeUnit.MILLISECONDS.sleep(100);
+            }
+            return (DeviceQueuesBench.writtenBytes(service) - before) / 1e6;
         }
     }
 

@@ -221,7 +221,7 @@ final class DeviceQueuesBench {
     }
 
     /** The page cache that the process has dirtied. */
-    private static long writtenBytes(ServiceProcess service) throws IOException {
+    static long writtenBytes(ServiceProcess service) throws IOException {
         String io = Files.readString(Path.of("/proc/" + service.pid(), "io"));
         return Long.parseLong(io.replaceAll("(?s).*\nwrite_bytes: (\\d+).*", "$1"));
     }
