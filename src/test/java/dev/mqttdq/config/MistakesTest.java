@@ -98,6 +98,44 @@ class MistakesTest {
                 .anyMatch(text -> text.contains(warning));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "home/temp, camera/#",
+        "home/+/temp, zigbee2mqtt/bridge/#",
+        "home/+/temp, home/+/camera",
+        "home/kitchen/#, home/bedroom/#",
+    })
+    void anExclusionThatCanMeanNoForwardedTopicGetsAWarning(String filter, String excluded) {
+        assertThat(excluding(filter, excluded).load().notices())
+                .extracting(Notice::text)
+                .anyMatch(text -> text.contains("has no effect for " + excluded));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "home/+/temp, bedroom/#",
+        "home/+/temp, bedroom/temp",
+        "home/+/temp, home/bedroom",
+        "home/+/temp, home/bedroom/",
+        "home/+/temp, home/bedroom/tmp",
+        "home/+/temp, /home/bedroom/temp",
+        "home/+/temp, site-7/home/bedroom/temp",
+        "home/+, Home/camera",
+        "home/kitchen/#, home/kitchn/camera",
+        "home/kitchen/#, kitchen/camera",
+    })
+    void anExclusionThatMissesItsTopicsIsRefused(String filter, String excluded) {
+        assertThat(excluding(filter, excluded).problems())
+                .singleElement()
+                .asString()
+                .contains("excludes nothing");
+    }
+
+    private static ConfigurationSources excluding(String filter, String excluded) {
+        return ConfigurationSources.hocon(
+                FILE + "bridges.b { filter_topic = \"%s\", exclude_topic = \"%s\" }".formatted(filter, excluded));
+    }
+
     @Test
     void aNeedlessExclusionOfBrokerTopicsIsValid() {
         String setting = "bridges.b { filter_topic = \"#\", exclude_topic = [\"$SYS/#\", \"homeassistant/#\"] }";

@@ -145,6 +145,11 @@ public final class FilterMistakes {
                 .toList();
     }
 
+    /** Whether an exclusion that matches no received topic is merely needless, and not a failed attempt at one. */
+    private static boolean isHarmless(Configuration configuration, String excluded, List<String> received) {
+        return isOfAnotherBridge(configuration, excluded) || !ExclusionReadings.mayMeanAny(excluded, received);
+    }
+
     /** Whether another bridge selects these topics by their first level, so that they are written in full. */
     private static boolean isOfAnotherBridge(Configuration configuration, String excluded) {
         List<String> named = configuration.bridges().values().stream()
@@ -171,7 +176,7 @@ public final class FilterMistakes {
                 // No wildcard matches these topics, which many a careful author does not rely on.
                 continue;
             }
-            if (isNeedless && isOfAnotherBridge(configuration, excluded.value())) {
+            if (isNeedless && isHarmless(configuration, excluded.value(), received)) {
                 findings.warn(key + " has no effect for " + shown + ", which no topic of filter_topic matches");
             } else if (isNeedless) {
                 String first = configuration.shown(path + ".filter_topic", received.get(0));
