@@ -42,6 +42,8 @@ final class ModelWorkers {
     /** Such a job ends its worker at once, which is then restarted. */
     Predicate<String> crashes = job -> false;
 
+    int receiveMaximum = Integer.MAX_VALUE;
+
     private final ScriptedSite site;
     private int connections;
 
@@ -67,6 +69,8 @@ final class ModelWorkers {
         private final Deque<Delivery> prefetched = new ArrayDeque<>();
         private final QueueSubscriptions.Attachment attachment;
         private int running;
+        private int unacknowledged;
+        private Runnable onAcknowledged = () -> {};
         private boolean leaving;
         private boolean closed;
 
@@ -88,6 +92,11 @@ final class ModelWorkers {
             if (closed || leaving) {
                 return OfferResult.NO_ROOM;
             }
+            if (unacknowledged >= receiveMaximum) {
+                onAcknowledged = onCapacity;
+                return OfferResult.NO_ROOM;
+            }
+            unacknowledged++;
             received.add(nameOf(delivery));
             onReceived.accept(nameOf(delivery));
             prefetched.add(delivery);
@@ -98,6 +107,12 @@ final class ModelWorkers {
         @Override
         public void displace() {
             disconnect();
+        }
+
+        @Override
+        public void disconnectAfterTimeouts() {
+            disconnect();
+            site.scheduler.after(RESTART_TIME, () -> start(topic, threads));
         }
 
         /** Unsubscribes, finishes the running jobs, and disconnects. */
@@ -142,7 +157,10 @@ final class ModelWorkers {
                 if (success) {
                     succeeded.add(job);
                 }
+                unacknowledged--;
                 delivery.onResponse().accept(success ? 0 : 0x80);
+                onAcknowledged.run();
+                onAcknowledged = () -> {};
                 work();
             }
         }

@@ -60,6 +60,43 @@ class WorkerScenariosTest extends WorkQueueScenario {
         assertThat(deadLetters()).isEqualTo(18);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 1, 100", "1, 3, 100", "5, 1, 100", "5, 3, 100", "100, 2, 1"})
+    void aWorkerThatFillsItsWindowWithUnansweredJobsContinuesAfterAReconnect(
+            int receiveMaximum, int maxDeliveries, int window) {
+        start("ack_timeout = 1s, max_deliveries = %d, consumer_max_inflight = %d".formatted(maxDeliveries, window));
+        publish(80, 1);
+        workers.jobTime = job -> ofMillis(1);
+        workers.ignores = job -> job.endsWith("5");
+        workers.receiveMaximum = receiveMaximum;
+        workers.start(1);
+
+        site.run(ofMinutes(30));
+        assertThat(stats().acked()).isEqualTo(72);
+
+        // While it answers nothing, the worker may be stuck on another job, so the last one gets no further attempt.
+        for (int round = 0; round < maxDeliveries; round++) {
+            publish(1, 1);
+            site.run(ofMinutes(2));
+        }
+        assertThat(deadLetters()).isEqualTo(8);
+    }
+
+    @Test
+    void withoutMaxDeliveriesASlowJobKeepsItsConnection() {
+        start("ack_timeout = 1s");
+        List<String> jobs = publish(2, 1);
+        workers.jobTime = job -> ofMinutes(3);
+        workers.receiveMaximum = 1;
+        workers.start(1);
+
+        site.run(ofMinutes(2));
+        assertThat(stats().problem()).contains("Receive Maximum", "set max_deliveries");
+        site.run(ofMinutes(5));
+
+        assertThat(workers.succeeded).isEqualTo(jobs);
+    }
+
     @Test
     void aJobBehindAStuckOneDoesNotFail() {
         start("ack_timeout = 4s, max_deliveries = 2");

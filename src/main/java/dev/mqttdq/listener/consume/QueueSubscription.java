@@ -183,6 +183,11 @@ public final class QueueSubscription implements Subscriber {
     }
 
     @Override
+    public void disconnectAfterTimeouts() {
+        window.disconnect(MqttReasonCodes.Disconnect.IMPLEMENTATION_SPECIFIC_ERROR);
+    }
+
+    @Override
     public @Nullable Capacity capacity() {
         // A peer does the flow control for its own consumers.
         return window.client().isInstance() ? null : window.capacity();

@@ -8,6 +8,7 @@ public final class ReasonCodes {
 
     public static final int NO_MATCHING_SUBSCRIBERS = 0x10;
     public static final int FIRST_ERROR = 0x80;
+    public static final int IMPLEMENTATION_SPECIFIC_ERROR = 0x83;
     static final int BANNED = 0x8a;
     public static final int SESSION_TAKEN_OVER = 0x8e;
     public static final int PACKET_ID_IN_USE = 0x91;

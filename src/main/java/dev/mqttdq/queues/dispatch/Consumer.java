@@ -121,6 +121,13 @@ public final class Consumer {
         }
     }
 
+    /** Closes its connection, which detaches it. */
+    void disconnectAfterTimeouts() {
+        if (subscriber != null) {
+            subscriber.disconnectAfterTimeouts();
+        }
+    }
+
     boolean isDisplaced() {
         return displaced;
     }
@@ -188,6 +195,18 @@ public final class Consumer {
     /** Whether it may have used up its Receive Maximum with deliveries that it will never answer. */
     boolean isBlockedBySkipped() {
         return blocked && inflight.isEmpty() && !skipped.isEmpty();
+    }
+
+    /** Whether only deliveries that have timed out use up its Receive Maximum, or this window. */
+    boolean isFullOfTimeouts(int window) {
+        int overdueCount = pendingOverdue().size();
+        boolean isBlockedByOverdue = overdueCount >= window || (blocked && overdueCount > 0);
+        return isBlockedBySkipped() || (inflight.isEmpty() && isBlockedByOverdue);
+    }
+
+    /** Whether it has responded to later messages, and left earlier ones unanswered beyond their timeout. */
+    boolean hasSkipped() {
+        return !skipped.isEmpty();
     }
 
     /** Its timed-out messages that it may still be working on, because it has responded to no later one. */

@@ -27,6 +27,12 @@ final class ConsumerWatch {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+    private static final String WINDOW_FULL =
+            "messages that it has not acknowledged use up its Receive Maximum or consumer_max_inflight";
+
+    /** How long the status names a consumer that was disconnected. */
+    private static final Duration DISCONNECT_SHOWN = Duration.ofMinutes(5);
+
     private final TaskLoop loop;
     private final Redelivery redelivery;
     private final Consumers consumers;
@@ -40,7 +46,11 @@ final class ConsumerWatch {
     private long timeoutNanos;
     private long stallLimitNanos;
     private MessageQueueSettings.@Nullable ConsumerType consumerType;
+    private int window;
+    private boolean limitsDeliveries;
     private @Nullable Future<?> timer;
+    private @Nullable QueueFinding lastDisconnect;
+    private long lastDisconnectNanos;
 
     ConsumerWatch(
             TaskLoop loop,
@@ -60,6 +70,8 @@ final class ConsumerWatch {
     /** Applies to the messages in flight too. */
     void reconfigure(MessageQueueSettings settings) {
         consumerType = settings.consumers();
+        window = settings.consumerMaxInflight();
+        limitsDeliveries = settings.maxDeliveries() > 0;
         long configured = settings.ackTimeout().toNanos();
         if (settings.servesDevices()) {
             // The listener times a device, because it knows when the device could respond.
@@ -113,6 +125,10 @@ final class ConsumerWatch {
                     .filter(consumer -> consumer.workingNanos(now) >= timeoutNanos)
                     .toList()
                     .forEach(onTimeout);
+            busy.stream()
+                    .filter(consumer -> mustReconnect(consumer, now))
+                    .toList()
+                    .forEach(consumer -> disconnect(consumer, now));
         }
         counters.findings = findings(now);
         timer = null;
@@ -121,10 +137,33 @@ final class ConsumerWatch {
         }
     }
 
+    /**
+     * MQTT allows no further message until the client acknowledges one, so only a new connection frees it. That
+     * discards its late acknowledgements: without {@code max_deliveries}, a slow job would be repeated for ever. A
+     * client that has skipped no message may be working on a slow one, and gets more time.
+     */
+    private boolean mustReconnect(Consumer consumer, long now) {
+        long graceNanos = consumer.hasSkipped() ? timeoutNanos : stallLimitNanos;
+        return limitsDeliveries
+                && consumer.isFullOfTimeouts(window)
+                && consumer.stalledNanos(now) - timeoutNanos >= graceNanos;
+    }
+
+    private void disconnect(Consumer consumer, long now) {
+        lastDisconnect = QueueFinding.Kind.STALLED.with("consumer " + Printable.of(consumer.clientId())
+                + " was disconnected, because " + WINDOW_FULL + "; make it acknowledge or reject every message");
+        lastDisconnectNanos = now;
+        busy.remove(consumer);
+        consumer.disconnectAfterTimeouts();
+    }
+
     private List<QueueFinding> findings(long now) {
         Map<QueueFinding.Kind, QueueFinding> found = new EnumMap<>(QueueFinding.Kind.class);
         groupProblems.addFindings(found);
         busy.forEach(consumer -> addStall(consumer, consumer.stalledNanos(now), found));
+        if (lastDisconnect != null && now - lastDisconnectNanos < DISCONNECT_SHOWN.toNanos()) {
+            found.putIfAbsent(QueueFinding.Kind.STALLED, lastDisconnect);
+        }
         String failure = redelivery.lastingFailure();
         if (failure != null) {
             String effect = redelivery.isFull()
@@ -163,6 +202,9 @@ final class ConsumerWatch {
         String advice = timeoutNanos == 0
                 ? "restart it if it hangs, or set ack_timeout above the longest job"
                 : "restart it if it hangs, and make it acknowledge or reject every message";
+        if (timeoutNanos > 0 && !limitsDeliveries && consumer.isFullOfTimeouts(window)) {
+            advice = WINDOW_FULL + "; " + advice + ", or set max_deliveries to have it disconnected";
+        }
         String group = consumer.group();
         if (group == null) {
             return stall + "; " + advice;

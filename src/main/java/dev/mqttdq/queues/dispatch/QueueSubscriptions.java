@@ -104,6 +104,9 @@ public interface QueueSubscriptions {
         /** Closes the client's connection, and so this subscription, because another has taken over its group. */
         default void displace() {}
 
+        /** Closes the client's connection, because messages that it has not acknowledged leave no room for others. */
+        default void disconnectAfterTimeouts() {}
+
         /** What the ACL allows it to read. */
         default Set<QueueTopic.Scope> scopes() {
             return EnumSet.allOf(QueueTopic.Scope.class);

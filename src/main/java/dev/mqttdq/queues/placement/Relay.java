@@ -215,6 +215,12 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             end();
             return;
         }
+        if (reason.code() == ReasonCodes.IMPLEMENTATION_SPECIFIC_ERROR && inflight > 0) {
+            // The unacknowledged messages also fill the consumer's own connection, so a new relay would not help.
+            consumer.disconnectAfterTimeouts();
+            end();
+            return;
+        }
         relays.failed(
                 this,
                 topic.name(),
