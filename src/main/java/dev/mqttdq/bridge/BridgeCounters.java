@@ -266,6 +266,11 @@ final class BridgeCounters {
         retainedOrder.setComplete(true);
     }
 
+    /** The bridge takes over messages of another one, and does not know what that has sent since. */
+    void adoptedForeignQueue() {
+        retainedOrder.setComplete(false);
+    }
+
     /** Combines the given state with the counters. */
     BridgeSnapshot snapshot(
             BridgeSettings settings,

@@ -21,6 +21,7 @@ import dev.mqttdq.status.WarningRegistry;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.BridgeLogs;
+import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
 import java.util.List;
@@ -356,9 +357,10 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     /** Adopts the queue stored under its former name, if there is one. */
     private void takeOver(@Nullable String former) {
-        LogId queue = former == null
-                ? null
-                : context.engine().bridgeLogs().find(former).orElse(null);
+        if (former == null) {
+            return;
+        }
+        LogId queue = context.engine().bridgeLogs().find(former).orElse(null);
         if (queue == null) {
             return;
         }
@@ -376,8 +378,19 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             state.pause(true);
             formerState.pause(false);
         }
+        if (isSetAsideByAnotherBridge(former)) {
+            // That bridge may have sent newer retained messages. Only a bridge with a queue adopts logs as recovered.
+            context.engine().bridgeLogs().prepare(directory, settings().bufferPoolSize());
+            counters.adoptedForeignQueue();
+        }
         context.engine().bridgeLogs().adopt(directory, queue);
         log.info("{}: took over the backlog of renamed bridge '{}'", this, former);
+    }
+
+    /** Whether another bridge has set this queue aside, and is enabled again. */
+    private boolean isSetAsideByAnotherBridge(String former) {
+        BridgeSettings origin = configuration.bridges().get(OrphanQueue.originalName(former));
+        return origin != null && origin.enable() && !origin.name().equals(name);
     }
 
     @Override

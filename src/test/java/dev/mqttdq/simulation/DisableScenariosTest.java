@@ -181,6 +181,23 @@ class DisableScenariosTest {
         assertThat(retainedAtCloud()).isEqualTo("NEW");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aQueueThatAnotherBridgeRecoversLeavesNewerRetainedStateAlone(boolean hasRun) throws IOException {
+        String rescue = "bridges.rescue { remote = cloud, filter_topic = \"other/#\", remote_topic = \"${topic}\" }\n";
+        disableWithBacklog(() -> site.local.retain(1, "d/state", "OLD"));
+        site.reload(hasRun ? UP + rescue : UP);
+        site.run();
+        site.local.retain(1, "d/state", "NEW");
+        site.run();
+
+        site.reload(UP + rescue + recovering().replace("bridges.up.", "bridges.rescue."));
+        site.run();
+
+        assertThat(site.cloud.values("d/state")).endsWith("NEW", "OLD");
+        assertThat(retainedAtCloud()).isEqualTo("NEW");
+    }
+
     @Test
     void aRecoveredQueueSetsRetainedStateThatNothingHasReplaced() throws IOException {
         String withoutStoredValues = UP + "local.retain_handling = 2\n";
