@@ -3,9 +3,14 @@ package dev.mqttdq.deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.source.ConfigFile;
+import dev.mqttdq.config.source.ConfigMapVersions;
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.TestBroker;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -68,13 +73,36 @@ class MountedConfigMapIT {
         }
     }
 
+    @Test
+    void aLastGoodVersionWithAMistakeStillProvidesItsApplicationYaml() throws IOException {
+        String config = """
+                local.server = "127.0.0.1:%d"
+                remotes.cloud.server = "127.0.0.1:%1$d"
+                bridges.up { remote = cloud, filter_topic = a, remote_topic = b, queue.max_age = 30 }
+                """.formatted(Ports.free());
+        String application = "logging.pattern.console: 'early %m%n'";
+        ServiceProcess.Builder pod = pod("mistaken", config);
+        Path mount = directory.resolve("mistaken-config");
+        Files.writeString(mount.resolve("application.yaml"), application);
+        api.replace(Map.of("bridges.conf", config, "application.yaml", application));
+        ConfigMapVersions earlierRelease = new ConfigMapVersions(
+                new ConfigFile(mount.resolve("bridges.conf")), Files.createDirectory(directory.resolve("mistaken")));
+        earlierRelease.accepted(earlierRelease.newest());
+
+        try (ServiceProcess service = pod.start().awaitReady()) {
+            assertThat(service.log()).containsPattern("(?m)^early ").contains("max_age: must have a unit");
+        }
+    }
+
+    private ServiceProcess.Builder pod(String name, String config) {
+        return api.pod(ServiceProcess.builder(name, directory.resolve(name)))
+                .config(config)
+                .property("mqtt-dq.kubernetes.config-map", "mqtt-dq");
+    }
+
     private ServiceProcess start(String name, String config) {
         put(config);
-        ServiceProcess service = api.pod(ServiceProcess.builder(name, directory.resolve(name)))
-                .config(config)
-                .property("mqtt-dq.kubernetes.config-map", "mqtt-dq")
-                .start()
-                .awaitReady();
+        ServiceProcess service = pod(name, config).start().awaitReady();
         until(() -> service.log().contains("Watching ConfigMap"));
         return service;
     }
