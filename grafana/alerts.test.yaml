@@ -357,6 +357,25 @@ tests:
               description: Fix the cause shown in the web UI or in status_reason. The bridge retries automatically.
               runbook: docs/reference/alerts.md#mqttdqbridgeerror
 
+  - name: an outage of a queue's remote source is only a warning, after a while
+    interval: 1m
+    input_series:
+      - series: mqtt_dq_queue_local_connected{instance="a", queue="commands"}
+        values: 0x20
+      - series: mqtt_dq_queue_source_is_remote{instance="a", queue="commands"}
+        values: 1x20
+    alert_rule_test:
+      - {eval_time: 20m, alertname: MqttDqQueueLocalDisconnected}
+      - {eval_time: 14m, alertname: MqttDqQueueRemoteDisconnected}
+      - eval_time: 16m
+        alertname: MqttDqQueueRemoteDisconnected
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, queue: commands}
+            exp_annotations:
+              summary: Message queue commands is not subscribed at its remote source
+              description: Check the link, the remote broker and the credentials before the session overflows or expires.
+              runbook: docs/reference/alerts.md#mqttdqqueueremotedisconnected
+
   - name: a message queue in trouble is told of, once and with the right words
     interval: 1m
     input_series:

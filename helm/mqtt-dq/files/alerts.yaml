@@ -247,7 +247,7 @@ groups:
           runbook: docs/reference/alerts.md#mqttdqslowdisk
 
       - alert: MqttDqQueueLocalDisconnected
-        expr: mqtt_dq_queue_local_connected == 0
+        expr: mqtt_dq_queue_local_connected == 0 unless on (instance, queue) mqtt_dq_queue_source_is_remote == 1
         for: 2m
         labels:
           severity: critical
@@ -255,6 +255,17 @@ groups:
           summary: Message queue {{ $labels.queue }} is not subscribed at the local broker
           description: Check the queue's problem and the broker before the session overflows or expires.
           runbook: docs/reference/alerts.md#mqttdqqueuelocaldisconnected
+
+      - alert: MqttDqQueueRemoteDisconnected
+        # A link outage, with the severity and the delay that MqttDqBridgePartial has for a bridge.
+        expr: mqtt_dq_queue_local_connected == 0 and on (instance, queue) mqtt_dq_queue_source_is_remote == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Message queue {{ $labels.queue }} is not subscribed at its remote source
+          description: Check the link, the remote broker and the credentials before the session overflows or expires.
+          runbook: docs/reference/alerts.md#mqttdqqueueremotedisconnected
 
       - alert: MqttDqQueueProblem
         expr: mqtt_dq_queue_problem == 1 and on (instance, queue) mqtt_dq_queue_local_connected == 1

@@ -336,6 +336,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_for_outcomes",
                     "1 if the queue has no source and the filter #, as an outcome queue does",
                     queue -> flag(queue.holdsOutcomes())),
+            QUEUE_SETTINGS.series(
+                    "mqtt_dq_queue_source_is_remote",
+                    "1 if the queue subscribes at a remote",
+                    queue -> flag(queue.hasRemoteSource())),
             QUEUE.series(
                     "mqtt_dq_queue_local_connected",
                     "1 while the queue is connected to its source",

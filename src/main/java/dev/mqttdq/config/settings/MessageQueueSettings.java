@@ -215,6 +215,11 @@ public record MessageQueueSettings(
         return !NO_SOURCE.equals(source);
     }
 
+    public boolean hasRemoteSource() {
+        String name = sourceName();
+        return hasSource() && !name.equals(BrokerSettings.LOCAL) && !name.equals(BrokerSettings.LISTENER);
+    }
+
     public String sourceName() {
         return source == null ? BrokerSettings.LOCAL : source;
     }
