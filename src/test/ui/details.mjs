@@ -80,7 +80,7 @@ const scenarios = {
     await open('queues/jobs');
     await page.route('**/pause', request => request.abort());
     await button('Pause').click();
-    assert.match(await page.locator('.toast').innerText(), /Cannot reach the service.*may have been applied/);
+    assert.match(await page.getByRole('alert').innerText(), /Cannot reach the service.*may have been applied/);
   },
 
   async phoneKeepsClientNamesWhole() {

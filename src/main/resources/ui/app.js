@@ -17,7 +17,7 @@ import {Connections} from './connections.js';
 import {withDeviceAccess} from './devices.js';
 import {inPlainTerms} from './wording.js';
 import {Editor} from './editor.js';
-import {Logo, ThemeButton} from './parts.js';
+import {Alert, Logo, ThemeButton} from './parts.js';
 
 const PERIOD = 2_000;
 
@@ -125,6 +125,7 @@ function App() {
     }
     await refresh();
   }, [refresh]);
+  const dismiss = html`<button onClick=${() => setMessage(null)}>Dismiss</button>`;
 
   return html`
     <a class="skip" href="#main" onClick=${event => {
@@ -134,21 +135,22 @@ function App() {
     }}>Skip to content</a>
     <${Header} data=${data} page=${page} home=${`#/${start ?? ''}`} troubled=${troubled} sites=${troubledSites} unsaved=${config.changed || config.unfinished} />
     ${error && html`
-      <div class="banner bad" role="alert">
+      <${Alert}>
         <strong>${error.status === 401 ? 'You are logged out.' : 'The service is not responding.'}</strong>
         <span>${error.status && `${error.message} `}${answered && `Last response at ${answered.toLocaleTimeString('en-GB')}`}</span>
         ${error.status === 401 && html`<button onClick=${() => location.reload()}>Log in</button>`}
-      </div>`}
+      <//>`}
+    ${message?.bad && html`<${Alert}><span>${message.text}</span> ${dismiss}<//>`}
     ${data && !data.cluster.complete && html`
       <div class="banner warn" role="status">
         <strong>Some nodes did not respond.</strong>
         <span>${data.cluster.failed_nodes.map(node => `${node.node}: ${node.reason}`).join(' · ')}</span>
       </div>`}
     ${data?.cluster.engine_problems && html`
-      <div class="banner bad" role="alert">
+      <${Alert}>
         <strong>The Kafka engine needs attention.</strong>
         <span>${data.cluster.engine_problems.join(' · ')}</span>
-      </div>`}
+      <//>`}
     ${data?.config.last_reload.problems.length > 0 && html`<${ConfigBanner} config=${data.config} />`}
     ${page === 'config' && data?.config.warnings && html`
       <section aria-label="Configuration warnings">
@@ -184,8 +186,7 @@ function App() {
     ${data?.build && html`<footer class="build">mqtt-dq ${data.build.version} (commit ${data.build.commit})
       <a class="change" href=${api.diagnosticsUrl} download>Download diagnostics</a></footer>`}
     <div class="toasts" role="status" aria-live="polite">
-      ${message && html`<div class=${`toast ${message.bad ? 'bad' : ''}`}>${message.text}
-        ${message.stays && html`<button onClick=${() => setMessage(null)}>Dismiss</button>`}</div>`}
+      ${message && !message.bad && html`<div class="toast">${message.text} ${message.stays && dismiss}</div>`}
     </div>`;
 }
 

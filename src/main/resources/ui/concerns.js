@@ -55,7 +55,8 @@ export function usedOf({limits, stats}) {
 export function ofQueue(queue) {
   const {name, stats} = queue;
   const used = Math.floor(usedOf(queue));
-  const alone = stats.subscribers === 0 && stats.messages > 0 && (!queue.group_levels || queue.consumers === 'workers');
+  const holdsOutcomes = queue.source === '(none)' && queue.topic_filter === '#';
+  const alone = stats.subscribers === 0 && stats.messages > 0 && !holdsOutcomes && (!queue.group_levels || queue.consumers === 'workers');
   const serious = stats.findings?.some(({kind, severity}) => severity === 'critical' || kind.startsWith('dropping')) ?? true;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
   return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem,
@@ -66,7 +67,7 @@ export function ofQueue(queue) {
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
       todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before ${queue.when_full === 'wait' ? 'publishers wait' : 'the oldest messages are dropped'}`}
-    : queue.inaccessible ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
+    : queue.inaccessible && !holdsOutcomes ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;

@@ -5,6 +5,7 @@ import * as api from './api.js';
 import {portsOf} from './devices.js';
 import {count, moment, rate, some} from './format.js';
 import {useLive} from './live.js';
+import {Alert} from './parts.js';
 
 /** @typedef {{at: string, clientid: string, username?: string, topic?: string, reason: string}} Refusal */
 /**
@@ -36,14 +37,14 @@ export function Connections({act}) {
     refresh();
   };
   if (!listener) {
-    return html`<p class="nothing card">${error?.message ?? 'Loading …'}</p>`;
+    return error ? html`<${Alert}>${error.message}<//>` : html`<p class="nothing card">Loading …</p>`;
   }
   const {port, problem, connections, connection_count: all, last_refusal: refusal} = listener;
   return html`
     <section class="card head">
       <div class="title"><h1 tabindex="-1">Clients</h1><span class="spacer"></span>
         <a class="button change" href="#/config/listener">Users and rules</a></div>
-      ${problem && html`<p class="reason error" role="alert">${port ? 'A port' : 'The listener'} is closed: ${problem}</p>`}
+      ${problem && html`<${Alert}>${port ? 'A port' : 'The listener'} is closed: ${problem}<//>`}
       ${!port && !problem && html`
         <p class="muted">The listener is closed. Unless it is disabled, it opens with the first message queue, or the first bridge
           with <code>source = listener</code>.</p>`}

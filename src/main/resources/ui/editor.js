@@ -70,7 +70,7 @@ export function Editor({place: [asked, name], config, bridges, orphans, done}) {
   });
 
   if (!base) {
-    return html`<p class="loading">${failure ?? 'Loading the configuration …'}</p>`;
+    return failure ? html`<${Alert}>${failure}<//>` : html`<p class="loading">Loading the configuration …</p>`;
   }
   return html`
     <${Head} base=${base} section=${section} broken=${broken} />

@@ -184,7 +184,7 @@ export function FirstRun() {
     setSaving(false);
   };
   if (!config) {
-    return html`<p class="loading">${refusal?.message ?? 'Loading the configuration …'}</p>`;
+    return refusal ? html`<${Alert}>${refusal.message}<//>` : html`<p class="loading">Loading the configuration …</p>`;
   }
   if (config.readOnly) {
     return html`<${ByHand} why=${config.readOnly} />`;

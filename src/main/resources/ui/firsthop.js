@@ -2,7 +2,7 @@
 import {html, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {count} from './format.js';
-import {StatusGlyph} from './parts.js';
+import {Alert, StatusGlyph} from './parts.js';
 import {useTrial} from './trial.js';
 
 /** @typedef {{qos: number, sent: number, kept: number}} Kept */
@@ -41,7 +41,7 @@ function Outcome({result}) {
     return html`<p class="muted">Testing …</p>`;
   }
   if (!result.outcome) {
-    return html`<p class="reason error">Cannot run the test: ${result.failure}</p>`;
+    return html`<${Alert}>Cannot run the test: ${result.failure}<//>`;
   }
   return html`
     <ul class="steps">

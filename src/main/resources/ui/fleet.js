@@ -2,7 +2,7 @@
 import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, duration, some} from './format.js';
-import {Cell, Confirm, StatusGlyph} from './parts.js';
+import {Alert, Cell, Confirm, StatusGlyph} from './parts.js';
 import {inPlainTerms} from './wording.js';
 
 /** @typedef {'offline' | 'stale' | 'degraded' | 'behind' | 'ok'} Status */
@@ -133,7 +133,7 @@ export function Fleet({act}) {
     <${Confirm} open=${retired !== null} danger title=${`Remove ${retired ?? 'the site'}?`} action="Remove" onConfirm=${remove} onClose=${() => setRetired(null)}>
       <p>Its retained status is cleared at the broker. A site that still runs returns with its next report.</p>
     <//>
-    ${error && html`<div class="banner bad" role="alert">${error.message}</div>`}
+    ${error && html`<${Alert}>${error.message}<//>`}
     ${fleet && html`
       <${Notices} fleet=${fleet} />
       <div class="filters">
@@ -190,7 +190,7 @@ function Notices({fleet}) {
   const skipped = Object.values(fleet.skipped).reduce((sum, messages) => sum + messages, 0);
   return html`
     ${fleet.problem && html`
-      <div class="banner bad" role="alert"><strong>This list may be outdated:</strong> <span>${fleet.problem}</span></div>`}
+      <${Alert}><strong>This list may be outdated:</strong> <span>${fleet.problem}</span><//>`}
     ${skipped > 0 && html`
       <div class="banner warn skipped" role="status">
         <strong>${some(skipped, 'message')} skipped.</strong> <span>The last was on ${fleet.last_skipped}.</span>

@@ -9,7 +9,7 @@ import {GroupPage} from './grouppage.js';
 import {flow, List, SortBy} from './list.js';
 import {MessageGroups} from './messagegroups.js';
 import {Messages} from './messages.js';
-import {Confirm, Fill, NameDialog, StatusGlyph} from './parts.js';
+import {Alert, Confirm, Fill, NameDialog, StatusGlyph} from './parts.js';
 import {Plots} from './plot.js';
 import {QueueForm} from './queueform.js';
 import {Trouble} from './troubles.js';
@@ -31,7 +31,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
     await refresh();
   };
   if (queues === null) {
-    return html`<p class="nothing card">${error?.message ?? 'Loading …'}</p>`;
+    return error ? html`<${Alert}>${error.message}<//>` : html`<p class="nothing card">Loading …</p>`;
   }
   const queue = queues.find(one => one.name === name);
   // The dialog follows the counts while it is open.

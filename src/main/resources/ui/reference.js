@@ -1,7 +1,7 @@
 // The REST API as openapi.json describes it. What only reads can be tried from here.
 import {html, render, useEffect, useState} from './vendor/preact-htm.js';
 import {description} from './api.js';
-import {Logo, ThemeButton} from './parts.js';
+import {Alert, Logo, ThemeButton} from './parts.js';
 
 const METHODS = ['get', 'post', 'put', 'patch', 'delete'];
 
@@ -141,7 +141,7 @@ function Reference() {
     </header>
     <main>
       <h1>REST API</h1>
-      ${error && html`<div class="banner bad" role="alert">${error}</div>`}
+      ${error && html`<${Alert}>${error}<//>`}
       ${api && html`<p class="muted">${prose(api.root.info.description)} OpenAPI document: <a href=${`${ROOT}${api.root.servers[0].url}/plugin_api/emqx_bridge_mqtt_dq/openapi.json`}>openapi.json</a></p>`}
       ${(api?.root.tags ?? []).map(tag => html`
         <section class="card operations" key=${tag.name}>

@@ -2,6 +2,7 @@
 import {html, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {distance, moment} from './format.js';
+import {Alert} from './parts.js';
 
 /** The service polls for a request four times a second, and the page needs a moment to show the result. */
 const BUSY_MILLIS = 2_000;
@@ -27,6 +28,6 @@ export function Retry({names, at}) {
     <p class="todo retry">
       ${waits ? `Next attempt at ${moment(at, true)} (in ${distance(at)}). ` : 'Connecting … '}
       <button class="change" onClick=${() => busy || retry()}>Retry now</button>
-      ${failure && html` <span role="alert">${failure}</span>`}
-    </p>`;
+    </p>
+    ${failure && html`<${Alert}>${failure}<//>`}`;
 }

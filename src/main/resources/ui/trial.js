@@ -1,7 +1,7 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {submitted} from './draft.js';
-import {StatusGlyph} from './parts.js';
+import {Alert, StatusGlyph} from './parts.js';
 import {inPlainTerms} from './wording.js';
 
 const CONNECTING = {name: 'DNS', tcp: 'TCP', tls: 'TLS', mqtt: 'Authentication'};
@@ -27,7 +27,7 @@ export function Steps({result, brief}) {
   return html`
     <div role="status">
       ${result?.running && html`<p class="muted">Testing …</p>`}
-      ${result?.failure && html`<p class="reason error">Cannot run the test: ${result.failure}</p>`}
+      ${result?.failure && html`<${Alert}>Cannot run the test: ${result.failure}<//>`}
       ${shown.length > 0 && html`
         <ul class="steps">
           ${shown.map(({step, ok, millis, detail, advice}) => html`
