@@ -1,4 +1,4 @@
-// Screens on which a user decides. Each scenario sets itself up through the API; a stage yields the address of a broker.
+// Screens on which a user decides. The stage names one scenario, which sets itself up through the API, and a broker.
 import assert from 'node:assert/strict';
 import {readFile} from 'node:fs/promises';
 import {address, finish, look, onPhone, page, picture, stage} from './browser.mjs';
@@ -13,6 +13,7 @@ const patch = data => send('PATCH', `${API}/config`, data);
 const ofQueue = name => `${ROOT}/queue/${name}/messages`;
 const ofBridge = name => `${API}/bridges/${name}/messages`;
 const backlog = async place => (await read(`${place}/count`)).count;
+const rule = name => ({allow: true, topics: [`$queue/${name}/#`]});
 const file = (name, text) => ({name, mimeType: 'text/plain', buffer: Buffer.from(text)});
 
 async function send(method, url, data) {
@@ -33,18 +34,78 @@ async function until(condition) {
   }
 }
 
-const lines = (number, topic, qos = 1) =>
-  `${JSON.stringify({topic, payload: 'x', encoding: 'text', qos, time: new Date().toISOString()})}\n`.repeat(number);
+const lines = (number, topic, qos = 1, time = new Date()) =>
+  `${JSON.stringify({topic, payload: 'x', encoding: 'text', qos, time})}\n`.repeat(number);
 
-async function fill(place, number, topic, qos) {
+async function fill(place, number, topic, qos, time) {
   await until(async () => (await page.request.get(`${place}/count`)).ok());
   for (let left = number; left > 0; left -= 30_000) {
-    await send('POST', `${place}/import`, Buffer.from(lines(Math.min(left, 30_000), topic, qos)));
+    await send('POST', `${place}/import`, Buffer.from(lines(Math.min(left, 30_000), topic, qos, time)));
   }
 }
 
 const createQueue = (name, settings) => send('POST', `${ROOT}/queues`, {name, topic_filter: `${name}/#`, source: 'listener', is_lastvalue: false, ...settings});
 const createBridge = (name, settings) => patch({bridges: {[name]: {source: 'listener', remote: 'away', filter_topic: `${name}/#`, ...settings}}});
+
+/** Removes what an earlier scenario has left, also after its failure. */
+async function reset() {
+  const {bridges} = await read(`${API}/bridges`);
+  await patch({
+    bridges: Object.fromEntries(bridges.map(({name}) => [name, null])), fleet: null, notify: null, listener: {rules: [rule('before')]},
+  });
+  for (const {name} of (await read(`${ROOT}/queues`)).data) {
+    await send('DELETE', `${ROOT}/queue/${name}`);
+  }
+  await until(async () => {
+    const {orphans = []} = await read(`${API}/bridges`);
+    await Promise.all(orphans.map(({bridge}) => page.request.delete(`${API}/orphans/${bridge}`)));
+    return orphans.length === 0;
+  });
+}
+
+/** Leaves one outcome of the group `<name>/pump` in the queue `history`. */
+async function createOutcome(name) {
+  await createQueue('history', {topic_filter: '#', source: '(none)'});
+  await createQueue(name, {consumers: 'devices', group_levels: 2, outcome_queue: 'history'});
+  await fill(ofQueue(name), 1, `${name}/pump/open`);
+  await send('DELETE', `${ofQueue(name)}?topic=%23`);
+  await until(async () => await backlog(ofQueue('history')) === 1);
+}
+
+/** Another operator adds a rule while this one has an unsaved rule. */
+async function provokeConflict(meanwhile = async () => {}) {
+  await editAsText(tree => tree.listener.rules.push(rule('mine')));
+  await meanwhile();
+  await patch({listener: {rules: [rule('before'), rule('theirs')]}});
+  const keep = button('Reload and keep my changes');
+  await keep.waitFor();
+  return keep;
+}
+
+async function scrollDownOnAPhone() {
+  await page.setViewportSize({width: 390, height: 400});
+  await page.evaluate(() => scrollTo(0, document.querySelector('textarea').offsetTop + 100));
+}
+
+async function assertOnScreen(element) {
+  const {y} = await element.boundingBox();
+  assert.ok(y >= 0 && y < page.viewportSize().height, `it is ${y} pixels from the top of the screen`);
+}
+
+async function setAside(name, number) {
+  await createBridge(name);
+  await fill(ofBridge(name), number, `${name}/a`);
+  await patch({bridges: {[name]: {enable: false}}});
+  await until(async () => (await read(`${API}/bridges`)).orphans.some(({bridge}) => bridge.startsWith(name)));
+}
+
+async function openDenied(qos) {
+  await createBridge('denied', {remote: 'cloud', subscriber_wait_s: 0, queue: {keep_delivered: '1h'}});
+  await fill(ofBridge('denied'), 1, 'denied/a', qos);
+  await openMessages('bridges/denied');
+  await button('All').click();
+  await page.locator('.messages li', {hasText: 'denied/a'}).waitFor();
+}
 
 async function openMessages(place) {
   await open(place);
@@ -64,6 +125,7 @@ async function editAsText(change) {
 
 const scenarios = {
   async firstBridgeAsksBeforeItAdoptsABacklog(broker) {
+    await createBridge('to-cloud', {filter_topic: 'devices/#'});
     await fill(ofBridge('to-cloud'), 7, 'devices/1');
     await patch({bridges: {'to-cloud': null}});
     await open('');
@@ -78,7 +140,6 @@ const scenarios = {
   },
 
   async firstBridgeKeepsItsDraftThroughAReload() {
-    await patch({bridges: {'to-cloud': null}});
     await open('');
     await field('first-filter_topic').fill('plant/#');
     await field('first-password').fill('s3cret');
@@ -130,16 +191,8 @@ const scenarios = {
     });
   },
 
-  async aConflictIsOnScreenAndKeepsBothRules() {
-    const rule = name => ({allow: true, topics: [`$queue/${name}/#`]});
-    await editAsText(tree => tree.listener.rules.push(rule('mine')));
-    await page.setViewportSize({width: 390, height: 400});
-    await page.evaluate(() => scrollTo(0, document.querySelector('textarea').offsetTop + 100));
-    await patch({listener: {rules: [rule('before'), rule('theirs')]}});
-    const keep = button('Reload and keep my changes');
-    await keep.waitFor();
-    const {y} = await keep.boundingBox();
-    await page.setViewportSize({width: 1280, height: 900});
+  async aConflictKeepsBothRules() {
+    const keep = await provokeConflict();
     await keep.click();
     await keep.waitFor({state: 'detached'});
     await button('Review …').click();
@@ -147,7 +200,72 @@ const scenarios = {
     await page.getByText(/^Saved/).waitFor();
     const {rules} = (await read(`${API}/config`)).queues.listener;
     assert.deepEqual(rules.flatMap(one => one.topics).sort(), ['$queue/before/#', '$queue/mine/#', '$queue/theirs/#']);
-    assert.ok(y >= 0, `the conflict was ${-y} pixels above the screen`);
+  },
+
+  async aConflictIsOnScreen() {
+    await assertOnScreen(await provokeConflict(scrollDownOnAPhone));
+  },
+
+  async aSaveErrorIsOnScreen() {
+    await editAsText(tree => tree.listener.rules.push(rule('mine')));
+    await scrollDownOnAPhone();
+    await page.route('**/config?*', request => request.request().method() === 'GET' ? request.continue() : request.abort());
+    await button('Review …').click();
+    await assertOnScreen(page.getByText('Request failed.'));
+  },
+
+  async aFailedActionStaysOnScreenUntilItIsDismissed() {
+    await createQueue('halted');
+    await open('queues/halted');
+    await page.route('**/pause', request => request.abort());
+    await button('Pause').click();
+    await page.setViewportSize({width: 390, height: 400});
+    await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+    await assertOnScreen(page.getByRole('alert'));
+    await picture('failed');
+    await button('Dismiss').click();
+    await page.getByRole('alert').waitFor({state: 'detached'});
+  },
+
+  async aFullQueueRefusesASentMessage() {
+    await createQueue('full', {limits: {max_message_count: 1}});
+    await fill(ofQueue('full'), 1, 'full/job');
+    await open('queues/full');
+    await button('Send a message …').click();
+    await dialog.getByLabel('Topic').fill('full/another');
+    await button('Send').click();
+    await dialog.getByRole('alert').getByText('limits.max_message_count').waitFor();
+    assert.deepEqual((await read(ofQueue('full'))).messages.map(({topic}) => topic), ['full/job']);
+  },
+
+  async aMistypedFormerNameIsRemarked() {
+    await createBridge('readings');
+    await editAsText(tree => tree.bridges = {values: {...tree.bridges.readings, renamed_from: 'raedings'}});
+    await button('Review …').click();
+    await dialog.getByText(/names 'raedings'.*removes 'readings'/).waitFor();
+  },
+
+  async aRenamedQueueShowsItsEarlierOutcomes() {
+    await createOutcome('told');
+    await send('POST', `${ROOT}/queue/told/rename?to=retold`);
+    await open(`queues/retold/${encodeURIComponent('told/pump')}`);
+    await page.getByRole('region', {name: 'Outcomes'}).getByRole('listitem').filter({hasText: /deleted.*open/}).waitFor();
+  },
+
+  async aSiteWhoseQueueHasAnOldBacklogIsBehind() {
+    await createQueue('stale');
+    await fill(ofQueue('stale'), 1, 'stale/a', 1, new Date(Date.now() - 3_600_000));
+    await patch({notify: {at: ['cloud'], interval_s: 1}, fleet: {source: 'cloud', topic: 'mqtt-dq/+'}});
+    await open('fleet');
+    await page.locator('summary.site').getByText('behind', {exact: true}).waitFor();
+  },
+
+  async aQueueOfOutcomesNeedsNoConsumer() {
+    await createOutcome('sent');
+    await open('queues/history');
+    await page.getByText('no source').waitFor();
+    assert.doesNotMatch(await page.locator('.head').first().innerText(), /No consumers|No client may consume/);
+    assert.deepEqual((await read(`${ROOT}/queue/history`)).stats.findings ?? [], []);
   },
 
   async aGrownLossIsConfirmedAgain() {
@@ -177,6 +295,8 @@ const scenarios = {
   },
 
   async takingAFormerNameIsConfirmed() {
+    await createQueue('before');
+    await send('POST', `${ROOT}/queue/before/rename?to=after`);
     await open('queues');
     await button('New queue …').click();
     await field('queue-name').fill('before');
@@ -186,13 +306,13 @@ const scenarios = {
   },
 
   async aDeniedMessageIsNotShownAsDelivered() {
-    await createBridge('denied', {remote: 'cloud', subscriber_wait_s: 0, queue: {keep_delivered: '1h'}});
-    await fill(ofBridge('denied'), 1, 'denied/zero', 0);
-    await openMessages('bridges/denied');
-    await button('All').click();
-    await page.locator('.messages li', {hasText: /denied\/zero.*Sent, unconfirmed/s}).waitFor();
-    await fill(ofBridge('denied'), 1, 'denied/one', 1);
-    await page.locator('.messages li', {hasText: /denied\/one.*not authorized/is}).waitFor();
+    await openDenied(0);
+    await page.locator('.messages li', {hasText: /denied\/a.*Sent, unconfirmed/s}).waitFor();
+  },
+
+  async aRefusedMessageShowsTheReason() {
+    await openDenied(1);
+    await page.locator('.messages li', {hasText: /denied\/a.*not authorized/is}).waitFor();
     await picture('denied');
   },
 
@@ -210,14 +330,21 @@ const scenarios = {
     await page.getByText('3 removed. 2 were delivered or dropped meanwhile.').waitFor();
   },
 
-  async anImportHasAPreviewAndRemembersItsLine() {
+  async anImportHasAPreview() {
+    await createQueue('previewed');
+    await openMessages('queues/previewed');
+    await button('Import …').click();
+    await page.getByLabel('Export file').setInputFiles(file('five.ndjson', lines(5, 'previewed/a')));
+    await dialog.getByText(/5 messages, received from/).waitFor();
+    assert.equal(await backlog(ofQueue('previewed')), 0);
+  },
+
+  async anImportRemembersItsLine() {
     await createQueue('narrow', {limits: {max_message_count: 3}});
     await openMessages('queues/narrow');
     const five = file('five.ndjson', lines(5, 'narrow/a'));
     await button('Import …').click();
     await page.getByLabel('Export file').setInputFiles(five);
-    await dialog.getByText(/5 messages, received from/).waitFor();
-    assert.equal(await backlog(ofQueue('narrow')), 0);
     await button('Import').click();
     await dialog.getByText('from line 4').waitFor();
     await look('import');
@@ -230,10 +357,17 @@ const scenarios = {
     await page.getByText('2 imported.').waitFor();
   },
 
+  async aSetAsideQueueIsNotShownAsDropped() {
+    await setAside('kept', 1_250);
+    await open('bridges/kept');
+    await page.getByRole('heading', {name: 'kept'}).waitFor();
+    const text = await page.locator('#main').innerText();
+    assert.doesNotMatch(text, /purged|Dropped\s+1,250/);
+    assert.match(text, /1,?250 messages set aside/);
+  },
+
   async aSetAsideQueueIsRecoveredFromItsRow() {
-    await createBridge('aside');
-    await fill(ofBridge('aside'), 1_250, 'aside/a');
-    await patch({bridges: {aside: {enable: false}}});
+    await setAside('aside', 1_250);
     await open('');
     await page.locator('.orphans li', {hasText: /aside-disabled.*1,250 messages/s}).getByRole('button', {name: 'Recover …'}).click();
     assert.doesNotMatch(await page.locator('#main').innerText(), /purged|Dropped\s+1,250/);
@@ -243,10 +377,7 @@ const scenarios = {
   },
 
   async enablingOffersTheRecovery() {
-    await createBridge('again');
-    await fill(ofBridge('again'), 9, 'again/a');
-    await patch({bridges: {again: {enable: false}}});
-    await until(async () => (await read(`${API}/bridges`)).orphans.some(({bridge}) => bridge.startsWith('again')));
+    await setAside('again', 9);
     await editAsText(tree => delete tree.bridges.again.enable);
     await button('Review …').click();
     await dialog.getByText('9 messages').waitFor();
@@ -268,12 +399,12 @@ const scenarios = {
 };
 
 try {
-  const failures = [];
-  for (const [name, scenario] of Object.entries(scenarios)) {
-    const broker = await stage('decisions');
-    await scenario(broker).catch(failure => failures.push(`${name}: ${failure.message}`));
-  }
-  assert.ok(failures.length === 0, failures.join('\n'));
+  const [name, broker] = (await stage('decisions')).split(' ');
+  page.setDefaultTimeout(Number(process.env.PAGE_TIMEOUT_MS ?? 90_000));
+  await reset();
+  await scenarios[name](broker).catch(async failure => {
+    throw new Error(`${failure.message}\nThe page shows: ${await page.locator('body').innerText()}`, {cause: failure});
+  });
 } finally {
   await finish();
 }
