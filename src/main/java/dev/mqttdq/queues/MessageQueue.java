@@ -404,16 +404,6 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return OutcomeWriter.append(store, records);
     }
 
-    /** Completes when the message is stored. */
-    CompletableFuture<Void> put(ApplicationMessage message) {
-        CompletableFuture<Void> stored = new CompletableFuture<>();
-        if (!intake.append(message, AppendListener.of(stored))) {
-            stored.completeExceptionally(new StorageException(StorageException.Kind.IO, "the message has no key"));
-        }
-        store.admitPending();
-        return stored;
-    }
-
     @Override
     public DeadLetters deadLetters() {
         return deadLetters;

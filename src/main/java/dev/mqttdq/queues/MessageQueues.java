@@ -44,7 +44,7 @@ public interface MessageQueues {
     /** Pauses or resumes delivery, until the process ends. Messages are still stored. */
     void pause(String name, boolean paused);
 
-    /** Appends messages in order with their arrival times, and returns when they are durable. */
+    /** Appends outcomes from another instance in order, with their arrival times, and returns when they are durable. */
     void putAll(String name, List<ApplicationMessage> messages);
 
     /** Stores dead letters from another instance durably, as new messages. Returns for each whether it was accepted. */

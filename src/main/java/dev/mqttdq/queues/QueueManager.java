@@ -293,11 +293,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
 
     @Override
     public void putAll(String name, List<ApplicationMessage> messages) {
-        if (messages.stream().allMatch(ApplicationMessage::hasOutcomeType)) {
-            StoredMessages.answer(owned(name).putOutcomes(messages));
-        } else {
-            messages.stream().map(owned(name)::put).toList().forEach(StoredMessages::answer);
-        }
+        StoredMessages.answer(owned(name).putOutcomes(messages));
     }
 
     @Override

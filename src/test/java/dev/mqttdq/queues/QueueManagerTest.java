@@ -127,9 +127,8 @@ class QueueManagerTest {
             manager.pause("jobs", true);
             long now = System.currentTimeMillis();
             for (String topic : List.of("first", "second", "third")) {
-                queue.put(new ApplicationMessage(
-                                topic, new byte[1], Qos.AT_LEAST_ONCE, false, now, MessageProperties.NONE))
-                        .join();
+                queue.send(new ApplicationMessage(
+                        topic, new byte[1], Qos.AT_LEAST_ONCE, false, now, MessageProperties.NONE));
             }
             await().until(() -> manager.queues().get(0).stats().dropped() == 1);
         } finally {
