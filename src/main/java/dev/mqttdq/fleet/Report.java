@@ -60,18 +60,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
             @Nullable Long queueOldestAgeMs,
             @Nullable Long linkBytes) {
 
-        /** As a release before 0.16.0 reports it. */
-        public Instance(
-                @Nullable String id,
-                @Nullable String problem,
-                @Nullable String configHash,
-                @Nullable Long freeBytes,
-                @Nullable Instant certificateExpiry,
-                @Nullable Long queueWaiting) {
-            this(id, problem, configHash, freeBytes, certificateExpiry, queueWaiting, null, null);
-        }
-
-        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null);
+        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null, null, null);
     }
 
     /** The fields are those of the status message. */

@@ -127,17 +127,9 @@ public final class MqttListener
      * @param settings supplies the current settings; call {@link #refresh} after a change
      * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh
      *     after a change
+     * @param conflicts the ports that the listener must leave to the web server, which starts later
      */
     public MqttListener(
-            QueueSubscriptions subscriptions,
-            Supplier<Listener> settings,
-            BooleanSupplier needed,
-            Environment environment) {
-        this(subscriptions, settings, needed, environment, any -> List.of());
-    }
-
-    /** @param conflicts the ports that the listener must leave to the web server, which starts later */
-    MqttListener(
             QueueSubscriptions subscriptions,
             Supplier<Listener> settings,
             BooleanSupplier needed,

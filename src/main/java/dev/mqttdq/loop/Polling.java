@@ -1,10 +1,10 @@
-package dev.mqttdq.cli.support;
+package dev.mqttdq.loop;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The pause between two requests of a command that polls. */
+/** The pause between two checks of a thread that may block, such as that of a command. */
 public final class Polling {
 
     private Polling() {}

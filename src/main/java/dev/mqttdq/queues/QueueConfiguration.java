@@ -11,7 +11,6 @@ import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.catalog.Catalog;
-import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.InstantSource;
@@ -29,20 +28,7 @@ class QueueConfiguration {
     }
 
     @Bean
-    QueueManager messageQueues(
-            MqttDqProperties properties,
-            Engine engine,
-            PartitionQueues partitions,
-            Flows flows,
-            MessageClock clock,
-            LongSupplier nanoTime,
-            Network network,
-            QueueRegistry registry,
-            Instances instances) {
-        return manager(properties, engine, partitions, flows, clock, nanoTime, network, registry, instances);
-    }
-
-    static QueueManager manager(
+    static QueueManager messageQueues(
             ActiveConfiguration configurations,
             Engine engine,
             PartitionQueues partitions,

@@ -31,34 +31,6 @@ public record Verification(
         @Nullable Long maxLatencyMs,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<Kept> firstHop) {
 
-    /** Of an end-to-end probe. */
-    public Verification(
-            String bridge,
-            String topic,
-            String remoteTopic,
-            Outcome outcome,
-            @Nullable String reason,
-            int sent,
-            int delivered,
-            int missing,
-            int duplicates,
-            @Nullable Long medianLatencyMs,
-            @Nullable Long maxLatencyMs) {
-        this(
-                bridge,
-                topic,
-                remoteTopic,
-                outcome,
-                reason,
-                sent,
-                delivered,
-                missing,
-                duplicates,
-                medianLatencyMs,
-                maxLatencyMs,
-                null);
-    }
-
     /** How many messages of one QoS the source broker kept for a disconnected session. */
     public record Kept(int qos, int sent, int kept) {}
 

@@ -83,20 +83,14 @@ public record PartitionSettings(
         }
     }
 
-    public PartitionSettings(
-            long segmentBytes,
-            long maxTotalBytes,
-            boolean syncAlways,
-            Use use,
-            QueueLimits limits,
-            @Nullable ToIntFunction<ApplicationMessage> priority) {
+    public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
         this(
                 segmentBytes,
                 maxTotalBytes,
                 syncAlways,
                 use,
                 limits,
-                priority,
+                null,
                 Duration.ZERO,
                 false,
                 0,
@@ -105,10 +99,6 @@ public record PartitionSettings(
                 false,
                 Growth.NONE,
                 false);
-    }
-
-    public PartitionSettings(long segmentBytes, long maxTotalBytes, boolean syncAlways, Use use, QueueLimits limits) {
-        this(segmentBytes, maxTotalBytes, syncAlways, use, limits, null);
     }
 
     /** A partition of a bridge that keeps everything. */

@@ -1,5 +1,7 @@
 package dev.mqttdq.store;
 
+import dev.mqttdq.config.value.Records;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,21 +45,7 @@ public record PartitionSnapshot(
     }
 
     public PartitionSnapshot brokenBy(String cause) {
-        return new PartitionSnapshot(
-                buffered,
-                dispatched,
-                messages,
-                inflight,
-                deferred,
-                gaps,
-                bytesOnDisk,
-                diskShare,
-                limitBytes,
-                liveBytes,
-                firstOffset,
-                oldestArrivalMillis,
-                cause,
-                true);
+        return Records.copy(PartitionSnapshot.class, this, Map.of("problem", cause, "broken", true));
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {

@@ -37,29 +37,12 @@ public record QueueLimits(
 
     /** Drops evicted messages at once. */
     public QueueLimits(long maxMessages, long maxMessageBytes, long retentionMillis) {
-        this(maxMessages, maxMessageBytes, retentionMillis, null);
-    }
-
-    public QueueLimits(
-            long maxMessages,
-            long maxMessageBytes,
-            long retentionMillis,
-            @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
-        this(maxMessages, maxMessageBytes, retentionMillis, evictionHandler, Long.MAX_VALUE);
-    }
-
-    public QueueLimits(
-            long maxMessages,
-            long maxMessageBytes,
-            long retentionMillis,
-            @Nullable BiConsumer<StoredMessage, DropReason> evictionHandler,
-            long maxGroupMessages) {
         this(
                 maxMessages,
                 maxMessageBytes,
                 retentionMillis,
-                evictionHandler,
-                maxGroupMessages,
+                null,
+                Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 retentionMillis,
                 false);

@@ -110,7 +110,9 @@ final class Canary implements SmartLifecycle {
                                     topic,
                                     1,
                                     configuration.canary().timeout(),
-                                    true),
+                                    true,
+                                    false,
+                                    false),
                             tags);
                 }
             }

@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.lifecycle.Flows;
+import dev.mqttdq.loop.Polling;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.transport.TlsClients;
 import dev.mqttdq.response.Verification;
@@ -16,8 +17,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -25,7 +24,7 @@ import java.util.function.BooleanSupplier;
  */
 final class Probe {
 
-    private static final long POLL_MILLIS = 200;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** How long acknowledged messages may take to arrive before the probe looks for a cause. */
     private static final Duration ARRIVAL_GRACE = Duration.ofSeconds(2);
@@ -201,9 +200,7 @@ final class Probe {
     /** Always waits once, which also gives duplicates time to arrive. */
     private static boolean waitFor(BooleanSupplier condition, Deadline until) {
         do {
-            new CompletableFuture<Boolean>()
-                    .completeOnTimeout(true, POLL_MILLIS, TimeUnit.MILLISECONDS)
-                    .join();
+            Polling.pause(POLL_INTERVAL);
             if (condition.getAsBoolean()) {
                 return true;
             }
@@ -227,6 +224,7 @@ final class Probe {
                 sent,
                 0,
                 0,
+                null,
                 null,
                 null);
     }

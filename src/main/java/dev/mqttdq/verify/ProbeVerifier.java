@@ -107,6 +107,7 @@ final class ProbeVerifier implements Verifier {
                     0,
                     0,
                     null,
+                    null,
                     null);
         }
         return exclusively(

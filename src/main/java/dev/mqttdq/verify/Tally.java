@@ -61,6 +61,7 @@ final class Tally {
                 Math.max(0, sent - delivered),
                 duplicates,
                 sorted.isEmpty() ? null : sorted.get(delivered / 2),
-                sorted.isEmpty() ? null : sorted.get(delivered - 1));
+                sorted.isEmpty() ? null : sorted.get(delivered - 1),
+                null);
     }
 }

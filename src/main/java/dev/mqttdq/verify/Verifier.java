@@ -30,11 +30,6 @@ public interface Verifier {
         /** Leaves time to respond within the minute after which the HTTP server closes a connection. */
         private static final int MAX_SECONDS = 45;
 
-        /** Creates the request for an end-to-end probe. */
-        public Request(String bridge, String topic, int count, Duration timeout, boolean observe) {
-            this(bridge, topic, count, timeout, observe, false, false);
-        }
-
         public Request {
             int maxCount = firstHop ? MAX_FIRST_HOP_COUNT : MAX_COUNT;
             if (count < 1 || count > maxCount) {

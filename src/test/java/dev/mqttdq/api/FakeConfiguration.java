@@ -43,7 +43,7 @@ final class FakeConfiguration implements ConfigurationStates {
                     Duration.ofHours(1),
                     Duration.ofSeconds(10),
                     new MessageQueuesSettings.AutoCreate(null, null)),
-            new MessageQueuesSettings.Listener(
+            TestSettings.listener(
                     MessageQueuesSettings.Switch.AUTO,
                     null,
                     1_884,
@@ -55,7 +55,9 @@ final class FakeConfiguration implements ConfigurationStates {
                     List.of()),
             null,
             null,
-            Map.of());
+            true,
+            Map.of(),
+            Set.of());
 
     /** Those that are looked at. */
     private static final Map<String, BridgeSettings> BRIDGES = Stream.of("archive", "plant-south", "to-cloud")

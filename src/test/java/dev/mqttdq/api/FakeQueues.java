@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,9 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
                 defaults.listener(),
                 defaults.fromProperty(),
                 defaults.usernameProperty(),
-                Stream.of(declared).collect(Collectors.toMap(MessageQueueSettings::name, queue -> queue)));
+                true,
+                Stream.of(declared).collect(Collectors.toMap(MessageQueueSettings::name, queue -> queue)),
+                Set.of());
         return QueueRegistry.open(new DiskCatalog(directory.resolve(String.valueOf(generation++))), settings, Map.of());
     }
 

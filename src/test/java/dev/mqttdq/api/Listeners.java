@@ -1,6 +1,6 @@
 package dev.mqttdq.api;
 
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.listener.MqttListener;
@@ -37,7 +37,7 @@ final class Listeners {
     static MqttListener listener(Switch enabled, int port, MeterRegistry meters) {
         return new MqttListener(
                 new NoQueues(),
-                () -> new Listener(enabled, null, port, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+                () -> TestSettings.listener(enabled, null, port, 0, false, null, Duration.ZERO, Map.of(), List.of()),
                 () -> true,
                 new MqttListener.Environment(
                         new DefaultSslBundleRegistry(),
@@ -46,6 +46,7 @@ final class Listeners {
                         new FakeRouting(),
                         () -> 1,
                         Limits.DEFAULT,
-                        ConnectionLimit.Resources.HEAP_ONLY));
+                        ConnectionLimit.Resources.HEAP_ONLY),
+                any -> List.of());
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.Reload;
+import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.disk.file.DirectoryMarker;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TcpProxy;
@@ -99,7 +100,7 @@ class AbsentKubernetesApiIT {
 
     /** The mark of a bridge's directory, which goes with the queue. */
     private static Path queue(Path directory) throws IOException {
-        new DirectoryMarker(Files.createDirectories(directory), "bridge " + directory.getFileName())
+        new DirectoryMarker(Files.createDirectories(directory), "bridge " + directory.getFileName(), Disk.REAL)
                 .claim(file -> true);
         return directory.resolve("mqttdq.mark");
     }

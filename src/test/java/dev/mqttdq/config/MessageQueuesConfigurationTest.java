@@ -10,7 +10,6 @@ import dev.mqttdq.config.settings.MessageQueueSettings.DispatchStrategy;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
@@ -65,7 +64,7 @@ class MessageQueuesConfigurationTest {
                         Duration.ofSeconds(10),
                         new AutoCreate(queue("", "#", false), null)));
         assertThat(queues("").listener())
-                .isEqualTo(new Listener(
+                .isEqualTo(TestSettings.listener(
                         Switch.AUTO, null, 1_884, 0, false, null, Duration.ofHours(1), Map.of(), List.of()));
         assertThat(queues("").declared()).isEmpty();
         assertThat(queues("queues.declare.a.topic_filter = t").declared())
@@ -87,7 +86,7 @@ class MessageQueuesConfigurationTest {
                     assertThat(settings.retention()).isEqualTo(Duration.ofMinutes(90));
                 });
         assertThat(queues.listener())
-                .isEqualTo(new Listener(
+                .isEqualTo(TestSettings.listener(
                         Switch.OFF,
                         null,
                         1_885,

@@ -32,7 +32,8 @@ class SiteStoreTest {
             "c",
             true,
             TIME,
-            new Report(TIME, "0.5.0", List.of(), new Report.Instance("1f", "rejected", "9c", 7L, TIME, null)),
+            new Report(
+                    TIME, "0.5.0", List.of(), new Report.Instance("1f", "rejected", "9c", 7L, TIME, null, null, null)),
             true);
 
     @TempDir

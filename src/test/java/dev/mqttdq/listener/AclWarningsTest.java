@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Notice;
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.reload.ConfigurationSources;
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
@@ -116,7 +116,8 @@ class AclWarningsTest {
 
     private static BiPredicate<ClientName, String> allows(List<Rule> rules, boolean publish) {
         AccessControl access = new AccessControl(
-                new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules), new Secret("peers"));
+                TestSettings.listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
+                new Secret("peers"));
         return publish ? access::allowsPublishing : access::allows;
     }
 

@@ -2,6 +2,7 @@ package dev.mqttdq.listener;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Rule;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
@@ -65,7 +66,8 @@ final class ListenerFixture implements TestBroker {
                 queues,
                 () -> this.settings,
                 () -> queuesOn,
-                new MqttListener.Environment(bundles, meters, nanoTime, routing, packetIdRange, limits, resources));
+                new MqttListener.Environment(bundles, meters, nanoTime, routing, packetIdRange, limits, resources),
+                any -> List.of());
     }
 
     /** Listening on return. */
@@ -119,7 +121,7 @@ final class ListenerFixture implements TestBroker {
         Map<String, Secret> users = new HashMap<>();
         users.put("worker", new Secret("{noop}secret"));
         users.put("other", ENCODED);
-        return new Listener(
+        return TestSettings.listener(
                 Switch.ON,
                 null,
                 port,
@@ -166,7 +168,7 @@ final class ListenerFixture implements TestBroker {
     }
 
     static Listener withRules(Listener settings, Rule... rules) {
-        return new Listener(
+        return TestSettings.listener(
                 settings.enabled(),
                 null,
                 settings.port(),
@@ -179,7 +181,7 @@ final class ListenerFixture implements TestBroker {
     }
 
     static Listener withUsers(Listener settings, boolean anonymous, Map<String, Secret> users) {
-        return new Listener(
+        return TestSettings.listener(
                 settings.enabled(),
                 null,
                 settings.port(),
@@ -192,7 +194,7 @@ final class ListenerFixture implements TestBroker {
     }
 
     static Listener at(Listener settings, Switch enabled, int port, @Nullable String bundle) {
-        return new Listener(
+        return TestSettings.listener(
                 enabled,
                 null,
                 port,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.Problem;
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.testkit.Ports;
@@ -98,8 +99,8 @@ class ListenerLifeIT {
     void reopensItsPortAfterAChangeOfAddressThatIsNotApplied() {
         fixture.start();
         try (WireClient client = WireClient.mqtt5(port, "c")) {
-            Listener loopback =
-                    new Listener(Switch.ON, "127.0.0.1", port, 0, true, null, Duration.ZERO, Map.of(), List.of());
+            Listener loopback = TestSettings.listener(
+                    Switch.ON, "127.0.0.1", port, 0, true, null, Duration.ZERO, Map.of(), List.of());
 
             assertThat(fixture.listener().reserve(ListenerFixture.open(port), loopback))
                     .isEmpty();
@@ -117,8 +118,8 @@ class ListenerLifeIT {
         try (ServerSocket other = new ServerSocket(0)) {
             // No interface has the first address, which is reserved for documentation.
             Map.of("192.0.2.1", 0, "127.0.0.1", other.getLocalPort()).forEach((address, wsPort) -> {
-                Listener wanted =
-                        new Listener(Switch.ON, address, port, wsPort, true, null, Duration.ZERO, Map.of(), List.of());
+                Listener wanted = TestSettings.listener(
+                        Switch.ON, address, port, wsPort, true, null, Duration.ZERO, Map.of(), List.of());
 
                 assertThat(fixture.listener().reserve(ListenerFixture.open(port), wanted))
                         .hasSize(1);

@@ -10,6 +10,7 @@ import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /** The package-private queue manager, for the simulation. */
@@ -32,8 +33,9 @@ public record QueueAssembly(
                 engine.catalog(),
                 QueueRegistry.KEY,
                 configuration.current().queues(),
+                Map.of(),
                 () -> "%016x".formatted(network.random().nextLong()));
-        QueueManager manager = QueueConfiguration.manager(
+        QueueManager manager = QueueConfiguration.messageQueues(
                 configuration, engine, partitions, flows, clock, nanoTime, network, registry, new OneInstance());
         return new QueueAssembly(manager, manager, manager, manager::quiesce, registry);
     }

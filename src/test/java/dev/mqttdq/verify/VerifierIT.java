@@ -194,7 +194,7 @@ class VerifierIT {
         assertThatThrownBy(() -> verify("v4/ok", 0, 1)).hasMessageContaining("count");
         assertThatThrownBy(() -> verify("v4/ok", 1, 46)).hasMessageContaining("timeout");
         assertThatThrownBy(() -> service.getBean(Verifier.class)
-                        .verify(new Verifier.Request("v4", "v5/ok", 1, Duration.ofSeconds(1), true)))
+                        .verify(new Verifier.Request("v4", "v5/ok", 1, Duration.ofSeconds(1), true, false, false)))
                 .hasMessageContaining("does not forward");
     }
 
@@ -219,6 +219,7 @@ class VerifierIT {
 
     private Verification verify(String topic, int count, int seconds) {
         return service.getBean(Verifier.class)
-                .verify(new Verifier.Request(topic.split("/")[0], topic, count, Duration.ofSeconds(seconds), true));
+                .verify(new Verifier.Request(
+                        topic.split("/")[0], topic, count, Duration.ofSeconds(seconds), true, false, false));
     }
 }

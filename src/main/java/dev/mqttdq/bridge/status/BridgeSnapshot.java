@@ -215,12 +215,13 @@ public record BridgeSnapshot(
                 .toList();
         return Records.copy(
                 BridgeSnapshot.class,
-                this,
-                Map.of(
-                        "link",
-                        link.using(version),
-                        "sourceReport",
-                        sourceReport.plus(new SourceReport(warnings, 0, 0, 0))));
+                withLink(version == null ? Map.of() : Map.of("protoVer", version.label())),
+                Map.of("sourceReport", sourceReport.plus(new SourceReport(warnings, 0, 0, 0))));
+    }
+
+    private BridgeSnapshot withLink(Map<String, ?> components) {
+        return Records.copy(
+                BridgeSnapshot.class, this, Map.of("link", Records.copy(LinkReport.class, link, components)));
     }
 
     /** Adds the earlier of the next connection attempts at the source and at the remote, in whole seconds. */
@@ -228,17 +229,14 @@ public record BridgeSnapshot(
             InstantSource clock, Optional<Duration> atSource, Optional<Duration> atRemote) {
         return Stream.concat(atSource.stream(), atRemote.stream())
                 .min(Duration::compareTo)
-                .map(wait -> link.retryingAt(clock.instant().plus(wait).truncatedTo(ChronoUnit.SECONDS)))
-                .map(retrying -> Records.copy(BridgeSnapshot.class, this, Map.of("link", retrying)))
+                .map(wait -> clock.instant().plus(wait).truncatedTo(ChronoUnit.SECONDS))
+                .map(time -> withLink(Map.of("nextAttemptAt", time)))
                 .orElse(this);
     }
 
     /** Adds the byte counts of the remotes that it uses, from those of all remotes. */
     public BridgeSnapshot withTraffic(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
-        return Records.copy(
-                BridgeSnapshot.class,
-                this,
-                Map.of("link", link.carrying(ofItsRemotes(thisMonth), ofItsRemotes(lastMonth))));
+        return withLink(Map.of("linkBytes", ofItsRemotes(thisMonth), "linkBytesLastMonth", ofItsRemotes(lastMonth)));
     }
 
     private Map<String, Long> ofItsRemotes(Map<String, Long> byRemote) {

@@ -1,6 +1,5 @@
 package dev.mqttdq.bridge.status;
 
-import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
@@ -42,12 +41,8 @@ public record LinkReport(
         Map<String, Long> linkBytes,
         Map<String, Long> linkBytesLastMonth) {
 
-    public static final LinkReport NONE = new LinkReport(0, 0, 0, Bottleneck.NONE);
-
-    /** Creates the report of a bridge without a connection. */
-    public LinkReport(long rttMs, long window, long bytesSent, Bottleneck bottleneck) {
-        this(rttMs, window, bytesSent, bottleneck, 0, 0, 0, null, null, Map.of(), Map.of());
-    }
+    public static final LinkReport NONE =
+            new LinkReport(0, 0, 0, Bottleneck.NONE, 0, 0, 0, null, null, Map.of(), Map.of());
 
     public static LinkReport of(FlowStats flow, long bytesSent) {
         DrainPace pace = flow.pace();
@@ -68,51 +63,6 @@ public record LinkReport(
     /** Requires a pace. */
     double secondsToDrain(long backlog) {
         return (double) backlog / (pace - paceInput);
-    }
-
-    LinkReport using(@Nullable ProtocolVersion version) {
-        return new LinkReport(
-                rttMs,
-                window,
-                bytesSent,
-                bottleneck,
-                pace,
-                paceInput,
-                paceFactor,
-                version == null ? null : version.label(),
-                nextAttemptAt,
-                linkBytes,
-                linkBytesLastMonth);
-    }
-
-    LinkReport retryingAt(Instant time) {
-        return new LinkReport(
-                rttMs,
-                window,
-                bytesSent,
-                bottleneck,
-                pace,
-                paceInput,
-                paceFactor,
-                protoVer,
-                time,
-                linkBytes,
-                linkBytesLastMonth);
-    }
-
-    LinkReport carrying(Map<String, Long> thisMonth, Map<String, Long> lastMonth) {
-        return new LinkReport(
-                rttMs,
-                window,
-                bytesSent,
-                bottleneck,
-                pace,
-                paceInput,
-                paceFactor,
-                protoVer,
-                nextAttemptAt,
-                thisMonth,
-                lastMonth);
     }
 
     LinkReport plus(LinkReport other) {

@@ -26,12 +26,7 @@ public record LossReport(
         boolean lossEnded,
         long evictedDeadLetters) {
 
-    public LossReport(
-            long deadLetters, @Nullable String lastDeadLetter, @Nullable Losing losing, boolean droppingDeadLetters) {
-        this(deadLetters, lastDeadLetter, losing, droppingDeadLetters, false, 0);
-    }
-
-    public static final LossReport NONE = new LossReport(0, null, null, false);
+    public static final LossReport NONE = new LossReport(0, null, null, false, false, 0);
 
     LossReport plus(LossReport other) {
         return new LossReport(

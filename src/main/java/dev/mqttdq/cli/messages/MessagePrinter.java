@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -129,19 +128,7 @@ final class MessagePrinter {
         }
         messages.forEach(
                 message -> rows.add(withFirst(message.path(STORED_IN).stringValue(null), columns.row(read(message)))));
-        for (List<String> row : rows) {
-            IntStream.range(0, widths.length)
-                    .forEach(column -> widths[column] =
-                            Math.max(widths[column], row.get(column).length()));
-        }
-        for (List<String> row : rows) {
-            StringBuilder line = new StringBuilder();
-            for (int column = 0; column < widths.length; column++) {
-                line.append(row.get(column))
-                        .append(" ".repeat(widths[column] - row.get(column).length() + 2));
-            }
-            terminal.out().println(Terminal.printable(line.toString()).stripTrailing());
-        }
+        terminal.printRows(rows, widths);
     }
 
     private static List<String> withFirst(@Nullable String cell, List<String> row) {

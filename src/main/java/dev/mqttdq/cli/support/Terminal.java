@@ -4,6 +4,7 @@ import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.MessageView;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -41,16 +42,17 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
         out.println(Json.pretty(result));
     }
 
-    /** Prints aligned columns. Cells can hold untrusted text, so control characters are replaced. */
+    /** Prints aligned columns. */
     public void table(List<String> header, Stream<List<String>> body) {
-        List<List<String>> rows = Stream.concat(Stream.of(header), body).toList();
-        String format = IntStream.range(0, header.size())
-                .mapToObj(column -> "%-"
-                        + rows.stream()
-                                .mapToInt(row -> row.get(column).length())
-                                .max()
-                                .orElseThrow() + "s")
-                .collect(Collectors.joining("  "));
+        printRows(Stream.concat(Stream.of(header), body).toList(), new int[header.size()]);
+    }
+
+    /** @param widths of the columns so far; they grow to fit these rows, so that a later call can continue the table */
+    public void printRows(List<List<String>> rows, int[] widths) {
+        rows.forEach(row -> Arrays.setAll(
+                widths, column -> Math.max(widths[column], row.get(column).length())));
+        String format =
+                IntStream.of(widths).mapToObj(width -> "%-" + width + "s").collect(Collectors.joining("  "));
         rows.forEach(
                 row -> out.println(printable(format.formatted(row.toArray())).stripTrailing()));
     }

@@ -3,9 +3,8 @@ package dev.mqttdq.cluster.kubernetes;
 import dev.mqttdq.lifecycle.DrainReport;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.loop.Polling;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -55,9 +54,7 @@ final class ShutdownDrain {
             if (report.state() != State.DRAINING && recorded.getAsBoolean()) {
                 return;
             }
-            new CompletableFuture<Boolean>()
-                    .completeOnTimeout(true, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            Polling.pause(POLL_INTERVAL);
         }
         log.warn("The first replica did not record the drain result and may report this pod as undrained");
     }

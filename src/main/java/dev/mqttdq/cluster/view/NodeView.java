@@ -34,24 +34,14 @@ public record NodeView(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> problems,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<QueueProblem> queueProblems) {
 
-    public NodeView(String node, String instance, long uptimeSeconds, List<BridgeSnapshot> bridges) {
-        this(node, instance, uptimeSeconds, bridges, null, List.of(), List.of(), List.of());
-    }
-
     public NodeView {
         bridges = List.copyOf(bridges);
     }
 
     NodeView with(List<BridgeSnapshot> more) {
-        return new NodeView(
-                node,
-                instance,
-                uptimeSeconds,
-                Stream.concat(bridges.stream(), more.stream()).toList(),
-                replica,
-                engineProblems,
-                problems,
-                queueProblems);
+        List<BridgeSnapshot> all =
+                Stream.concat(bridges.stream(), more.stream()).toList();
+        return new NodeView(node, instance, uptimeSeconds, all, replica, engineProblems, problems, queueProblems);
     }
 
     public NodeView withProblems(List<String> own, List<QueueProblem> ofQueues) {

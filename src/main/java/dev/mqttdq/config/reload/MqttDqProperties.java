@@ -10,10 +10,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.CanarySettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
-import dev.mqttdq.config.settings.FleetSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
-import dev.mqttdq.config.settings.NotifySettings;
-import dev.mqttdq.config.settings.TrafficSettings;
 import dev.mqttdq.config.source.SpringSettings;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -71,10 +68,6 @@ public final class MqttDqProperties implements ActiveConfiguration {
         return current().nodeName();
     }
 
-    public BrokerSettings getLocal() {
-        return current().local();
-    }
-
     public ClusterSettings getCluster() {
         return current().cluster();
     }
@@ -95,20 +88,8 @@ public final class MqttDqProperties implements ActiveConfiguration {
         return current().queues();
     }
 
-    public NotifySettings getNotify() {
-        return current().notifying();
-    }
-
     public CanarySettings getCanary() {
         return current().canary();
-    }
-
-    public TrafficSettings getTraffic() {
-        return current().traffic();
-    }
-
-    public FleetSettings getFleet() {
-        return current().fleet();
     }
 
     @Override

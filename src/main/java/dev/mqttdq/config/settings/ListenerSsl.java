@@ -34,12 +34,6 @@ public record ListenerSsl(
         @Quiet @DefaultValue("60s") @Min(1_000) @Max(3_600_000)
         Duration handshakeTimeout) {
 
-    /** Creates settings with a bundle and all other defaults; without TLS if the name is null. */
-    public static ListenerSsl ofBundle(@Nullable String bundle) {
-        return new ListenerSsl(
-                0, null, null, null, null, SslSettings.Verify.VERIFY_NONE, bundle, Duration.ofSeconds(60));
-    }
-
     public boolean isEnabled() {
         return certfile != null || bundle != null;
     }

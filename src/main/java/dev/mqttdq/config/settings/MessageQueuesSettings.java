@@ -46,16 +46,6 @@ public record MessageQueuesSettings(
 
         Set<String> untyped) {
 
-    /** Creates settings with compression, in which every declared queue has a written type. */
-    public MessageQueuesSettings(
-            Options options,
-            Listener listener,
-            @Nullable String fromProperty,
-            @Nullable String usernameProperty,
-            Map<String, MessageQueueSettings> declared) {
-        this(options, listener, fromProperty, usernameProperty, true, declared, Set.of());
-    }
-
     /** Warnings about a valid queue that may not work as intended. */
     public List<String> warnings(MessageQueueSettings queue) {
         boolean isTold = fromProperty != null || usernameProperty != null;
@@ -162,31 +152,6 @@ public record MessageQueuesSettings(
                 + "|\\{pbkdf2(@SpringSecurity_v5_8)?}[0-9A-Fa-f]{32,}|\\{noop}(?s:.+)|\\*{6}|\\$\\{EMQXDQ_\\w*}";
 
         public static final String KEY = "queues.listener";
-
-        /** Creates a listener with TLS from a bundle on all ports, or without TLS. */
-        public Listener(
-                Switch enabled,
-                @Nullable String address,
-                int port,
-                int wsPort,
-                boolean allowAnonymous,
-                @Nullable String sslBundle,
-                Duration maxSessionExpiry,
-                Map<String, Secret> users,
-                List<Rule> rules) {
-            this(
-                    enabled,
-                    address,
-                    port,
-                    wsPort,
-                    ListenerSsl.ofBundle(sslBundle),
-                    allowAnonymous,
-                    maxSessionExpiry,
-                    0,
-                    null,
-                    users,
-                    rules);
-        }
 
         public @Nullable String sslBundle() {
             return ssl.bundle();

@@ -66,11 +66,7 @@ public final class QueueRegistry implements RuntimeWarnings {
     /** See {@link Configuration#templates}. */
     private Map<String, Object> templates;
 
-    public QueueRegistry(Catalog catalog, String key, MessageQueuesSettings configured, Supplier<String> ids) {
-        this(catalog, key, configured, Map.of(), ids);
-    }
-
-    private QueueRegistry(
+    public QueueRegistry(
             Catalog catalog,
             String key,
             MessageQueuesSettings configured,

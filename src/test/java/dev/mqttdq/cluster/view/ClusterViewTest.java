@@ -76,7 +76,8 @@ class ClusterViewTest {
     @Test
     void isPartialWhileANodeDoesNotRespond() {
         ClusterView view = new ClusterView(
-                List.of(new NodeView("n1", "in1", 5, List.of(healthy("a").build()))),
+                List.of(new NodeView(
+                        "n1", "in1", 5, List.of(healthy("a").build()), null, List.of(), List.of(), List.of())),
                 List.of(new FailedNode("n2", "timeout")),
                 TIMEOUT);
 
@@ -87,7 +88,9 @@ class ClusterViewTest {
     @Test
     void usesTheLongestUptime() {
         ClusterView view = new ClusterView(
-                List.of(new NodeView("n1", "in1", 5, List.of()), new NodeView("n2", "in2", 9, List.of())),
+                List.of(
+                        new NodeView("n1", "in1", 5, List.of(), null, List.of(), List.of(), List.of()),
+                        new NodeView("n2", "in2", 9, List.of(), null, List.of(), List.of(), List.of())),
                 List.of(),
                 TIMEOUT);
 
@@ -97,7 +100,9 @@ class ClusterViewTest {
     @Test
     void sortsNodesByName() {
         ClusterView view = new ClusterView(
-                List.of(new NodeView("n2", "in2", 0, List.of()), new NodeView("n1", "in1", 0, List.of())),
+                List.of(
+                        new NodeView("n2", "in2", 0, List.of(), null, List.of(), List.of(), List.of()),
+                        new NodeView("n1", "in1", 0, List.of(), null, List.of(), List.of(), List.of())),
                 List.of(new FailedNode("n4", "x"), new FailedNode("n3", "x")),
                 TIMEOUT);
 
@@ -196,12 +201,17 @@ class ClusterViewTest {
     }
 
     private static ClusterView alone(BridgeSnapshot... bridges) {
-        return new ClusterView(List.of(new NodeView("n1", "in1", 0, List.of(bridges))), List.of(), TIMEOUT);
+        return new ClusterView(
+                List.of(new NodeView("n1", "in1", 0, List.of(bridges), null, List.of(), List.of(), List.of())),
+                List.of(),
+                TIMEOUT);
     }
 
     private static ClusterView cluster(BridgeSnapshot first, BridgeSnapshot second) {
         return new ClusterView(
-                List.of(new NodeView("n1", "in1", 0, List.of(first)), new NodeView("n2", "in2", 0, List.of(second))),
+                List.of(
+                        new NodeView("n1", "in1", 0, List.of(first), null, List.of(), List.of(), List.of()),
+                        new NodeView("n2", "in2", 0, List.of(second), null, List.of(), List.of(), List.of())),
                 List.of(),
                 TIMEOUT);
     }

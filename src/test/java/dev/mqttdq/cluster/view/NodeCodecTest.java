@@ -44,7 +44,11 @@ class NodeCodecTest {
                             .local(Local.REFUSED, "not authorized")
                             .paused()
                             .build(),
-                    bridge("off").disabled().build()));
+                    bridge("off").disabled().build()),
+            null,
+            List.of(),
+            List.of(),
+            List.of());
 
     @Test
     void roundTripsAView() {
@@ -56,7 +60,8 @@ class NodeCodecTest {
         Instant start = Instant.parse("2026-01-15T12:51:00Z");
         BridgeSnapshot bridge = new Trend().sample(VIEW.bridges().get(0), 0, false, start);
 
-        NodeView read = NodeCodec.read(NodeCodec.write(new NodeView("node-a", "i", 17, List.of(bridge))));
+        NodeView read = NodeCodec.read(NodeCodec.write(
+                new NodeView("node-a", "i", 17, List.of(bridge), null, List.of(), List.of(), List.of())));
 
         assertThat(read.bridges().get(0).findings())
                 .extracting(BridgeFinding::since)

@@ -359,6 +359,10 @@ class PeerViewsTest {
                 1,
                 List.of(healthy("a")
                         .counters(published, published, published, 0)
-                        .build())));
+                        .build()),
+                null,
+                List.of(),
+                List.of(),
+                List.of()));
     }
 }

@@ -2,6 +2,7 @@ package dev.mqttdq.listener.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.ListenerSsl;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
@@ -178,7 +179,7 @@ class AccessControlTest {
 
     private static AccessControl access(List<Rule> rules) {
         return new AccessControl(
-                new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
+                TestSettings.listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), rules),
                 new Secret("among us"));
     }
 

@@ -2,8 +2,8 @@ package dev.mqttdq.listener.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings.TopicForm;
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.ingress.direct.ClientProblems;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 class DeliveryWindowTest {
 
     private static final AccessControl NOBODY = new AccessControl(
-            new Listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+            TestSettings.listener(Switch.ON, null, 0, 0, false, null, Duration.ZERO, Map.of(), List.of()),
             new Secret("among us"));
 
     private final FakeQueues queues = new FakeQueues();

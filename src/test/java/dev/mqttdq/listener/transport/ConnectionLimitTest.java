@@ -2,6 +2,7 @@ package dev.mqttdq.listener.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Records;
@@ -15,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionLimitTest {
 
-    private Listener settings = new Listener(Switch.ON, null, 0, 0, true, null, Duration.ZERO, Map.of(), List.of());
+    private Listener settings =
+            TestSettings.listener(Switch.ON, null, 0, 0, true, null, Duration.ZERO, Map.of(), List.of());
     private long now;
 
     @ParameterizedTest

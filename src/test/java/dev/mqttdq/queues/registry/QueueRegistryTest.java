@@ -7,7 +7,6 @@ import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
-import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Options;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.validation.MessageQueueReader;
@@ -558,7 +557,7 @@ class QueueRegistryTest {
     }
 
     private QueueRegistry open(MessageQueuesSettings settings) {
-        return new QueueRegistry(new DiskCatalog(directory), "registry.json", settings, ids);
+        return new QueueRegistry(new DiskCatalog(directory), "registry.json", settings, Map.of(), ids);
     }
 
     private static AbstractThrowableAssert<?, ? extends Throwable> refusal(ThrowingCallable call, Kind kind) {
@@ -586,9 +585,11 @@ class QueueRegistryTest {
         Stream.of(declared).forEach(queue -> byName.put(queue.name(), queue));
         return new MessageQueuesSettings(
                 options,
-                new Listener(Switch.AUTO, null, 1_884, 0, false, null, Duration.ZERO, Map.of(), List.of()),
+                TestSettings.listener(Switch.AUTO, null, 1_884, 0, false, null, Duration.ZERO, Map.of(), List.of()),
                 null,
                 null,
-                byName);
+                true,
+                byName,
+                Set.of());
     }
 }

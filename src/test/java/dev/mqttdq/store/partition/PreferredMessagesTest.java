@@ -150,10 +150,18 @@ class PreferredMessagesTest extends EngineContract {
     void theEvictionHandlerSettlesEvictedMessages() {
         List<String> inherited = new ArrayList<>();
         QueueFixture[] queue = new QueueFixture[1];
-        QueueLimits limits = new QueueLimits(10, NEVER, 60_000, (stored, reason) -> {
-            inherited.add(reason.label() + " " + QueueFixture.text(stored));
-            queue[0].queue.settle(stored.offset(), Settlement.dropped(reason));
-        });
+        QueueLimits limits = new QueueLimits(
+                10,
+                NEVER,
+                60_000,
+                (stored, reason) -> {
+                    inherited.add(reason.label() + " " + QueueFixture.text(stored));
+                    queue[0].queue.settle(stored.offset(), Settlement.dropped(reason));
+                },
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                60_000,
+                false);
         queue[0] = open();
         try (QueueFixture opened = queue[0]) {
             for (int i = 0; i < 5_000; i++) {

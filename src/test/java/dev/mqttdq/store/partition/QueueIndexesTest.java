@@ -40,8 +40,9 @@ class QueueIndexesTest extends EngineContract {
     private static final long ANY = Long.MAX_VALUE;
     private static final PartitionSettings PLAIN = settings(QueueLimits.NONE);
     private static final PartitionSettings GROUPED = PLAIN.groupedBy(1);
-    private static final PartitionSettings LIMITED_GROUPS =
-            settings(new QueueLimits(ANY, ANY, ANY, null, 20)).groupedBy(1);
+    private static final PartitionSettings LIMITED_GROUPS = settings(
+                    new QueueLimits(ANY, ANY, ANY, null, 20, Long.MAX_VALUE, ANY, false))
+            .groupedBy(1);
     private static final MessageProperties OUTCOME =
             new MessageProperties(1, null, ApplicationMessage.OUTCOME_TYPE, null, null, List.of());
     private static final PartitionSettings LAST_VALUE = PartitionSettings.ofQueue(true, false, QueueLimits.NONE);
@@ -189,8 +190,10 @@ class QueueIndexesTest extends EngineContract {
 
     @Test
     void aGroupAtItsLimitLosesOnlyItsOwnOldestWaitingMessages() {
-        try (QueueFixture queue =
-                openQueue(settings(new QueueLimits(ANY, ANY, ANY, null, 2)).groupedBy(1), clock)) {
+        try (QueueFixture queue = openQueue(
+                settings(new QueueLimits(ANY, ANY, ANY, null, 2, Long.MAX_VALUE, ANY, false))
+                        .groupedBy(1),
+                clock)) {
             append(queue, "a1", "b1");
             List<StoredMessage> inflight = queue.poll(1);
             append(queue, "a2", "a3", "a4");

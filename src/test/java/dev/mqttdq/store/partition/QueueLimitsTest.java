@@ -46,7 +46,15 @@ class QueueLimitsTest extends EngineContract {
     @Test
     void anEvictionHandlerGetsOnlyTheExcessWhileItHasNotSettledIt() {
         List<StoredMessage> evicted = new CopyOnWriteArrayList<>();
-        try (QueueFixture queue = open(new QueueLimits(3, NEVER, NEVER, (message, reason) -> evicted.add(message)))) {
+        try (QueueFixture queue = open(new QueueLimits(
+                3,
+                NEVER,
+                NEVER,
+                (message, reason) -> evicted.add(message),
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                NEVER,
+                false))) {
             append(queue, 0, 5);
 
             assertThat(queue.settledSnapshot().messages()).isEqualTo(5);
@@ -59,8 +67,15 @@ class QueueLimitsTest extends EngineContract {
     void anEvictionHandlerGetsExactlyTheExcessBytesInEachRound() {
         List<StoredMessage> evicted = new CopyOnWriteArrayList<>();
         long each = (long) "a/b".length() + "0000".length() + 22;
-        try (QueueFixture queue =
-                open(new QueueLimits(NEVER, 3 * each, NEVER, (message, reason) -> evicted.add(message)))) {
+        try (QueueFixture queue = open(new QueueLimits(
+                NEVER,
+                3 * each,
+                NEVER,
+                (message, reason) -> evicted.add(message),
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                NEVER,
+                false))) {
             append(queue, 0, 5);
             assertThat(queue.settledSnapshot().messages()).isEqualTo(5);
             assertThat(numbers(evicted)).containsExactly(0, 1);

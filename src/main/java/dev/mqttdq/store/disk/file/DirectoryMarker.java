@@ -67,10 +67,6 @@ public final class DirectoryMarker {
     }
 
     /** @param owner in one line, such as {@code bridge to_cloud} */
-    public DirectoryMarker(Path directory, String owner) {
-        this(directory, owner, Disk.REAL);
-    }
-
     public DirectoryMarker(Path directory, String owner, Disk disk) {
         this.directory = directory;
         this.owner = owner;

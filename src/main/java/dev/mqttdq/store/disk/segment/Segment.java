@@ -221,10 +221,6 @@ public final class Segment {
         return endOffset;
     }
 
-    long startPosition() {
-        return startPosition;
-    }
-
     public long endPosition() {
         return endPosition;
     }
