@@ -474,18 +474,13 @@ final class Bridge implements RunningUnit {
     }
 
     private BufferSnapshot buffer(int index, PartitionSnapshot partition, long limitBytes) {
-        long oldest = partition.oldestArrivalMillis();
         return new BufferSnapshot(
                 index,
                 BufferSnapshot.Status.RUNNING,
                 partition.buffered(),
                 partition.bytesOnDisk(),
                 limitBytes,
-                oldest == 0
-                        ? 0
-                        : Math.max(
-                                0,
-                                context.messageClock().millis() - AgeClock.corrected(context.messageClock(), oldest)),
+                AgeClock.ageMillis(context.messageClock(), partition.oldestArrivalMillis()),
                 partition.problem(),
                 partition.broken());
     }

@@ -264,7 +264,7 @@ final class BridgePartitions {
 
     /** Whether a count may be too low. */
     boolean isAnyBroken() {
-        return snapshots().stream().flatMap(List::stream).anyMatch(PartitionSnapshot::broken);
+        return allSnapshots().anyMatch(PartitionSnapshot::broken);
     }
 
     /** The partitions for new messages, by index. */
@@ -316,9 +316,12 @@ final class BridgePartitions {
                 .toList();
     }
 
+    Stream<PartitionSnapshot> allSnapshots() {
+        return snapshots().stream().flatMap(List::stream);
+    }
+
     long queued() {
-        return snapshots().stream()
-                .flatMap(List::stream)
+        return allSnapshots()
                 .mapToLong(partition -> partition.buffered() + partition.dispatched())
                 .sum();
     }

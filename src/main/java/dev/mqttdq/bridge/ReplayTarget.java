@@ -49,17 +49,15 @@ final class ReplayTarget implements Replays.Target {
         List<ConnectorSnapshot> connectors = bridge.connectors().snapshots();
         boolean filling =
                 settings().batch().isEnabled() && bridge.connectors().flow().bottleneck() == Bottleneck.NONE;
-        List<PartitionSnapshot> all =
-                partitions.snapshots().stream().flatMap(List::stream).toList();
         return !partitions.hasSurplus()
-                && all.stream().allMatch(partition -> partition.buffered() == 0 && !partition.broken())
+                && partitions.allSnapshots().allMatch(partition -> partition.buffered() == 0 && !partition.broken())
                 && connectors.stream().allMatch(connector -> filling || connector.backlog() == 0);
     }
 
     @Override
     public boolean isSettledThrough(long arrivalMillis) {
-        return partitions.snapshots().stream()
-                .flatMap(List::stream)
+        return partitions
+                .allSnapshots()
                 .allMatch(partition -> partition.messages() == 0 || partition.oldestArrivalMillis() > arrivalMillis);
     }
 
@@ -70,10 +68,7 @@ final class ReplayTarget implements Replays.Target {
 
     @Override
     public long backlogBytes() {
-        return partitions.snapshots().stream()
-                .flatMap(List::stream)
-                .mapToLong(PartitionSnapshot::diskShare)
-                .sum();
+        return partitions.allSnapshots().mapToLong(PartitionSnapshot::diskShare).sum();
     }
 
     @Override

@@ -32,6 +32,11 @@ public interface AgeClock extends InstantSource {
         return clock instanceof AgeClock correcting ? correcting.corrected(stamp) : stamp;
     }
 
+    /** The age of a stored message; 0 for the stamp 0, which stands for no message. */
+    static long ageMillis(InstantSource clock, long stamp) {
+        return stamp == 0 ? 0 : Math.max(0, clock.millis() - corrected(clock, stamp));
+    }
+
     static long presumed(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.presumed(stamp) : stamp;
     }

@@ -303,7 +303,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         stored.messages(),
                         stored.liveBytes(),
                         stored.bytesOnDisk(),
-                        ageMillis(stored.oldestArrivalMillis()),
+                        AgeClock.ageMillis(context.clock(), stored.oldestArrivalMillis()),
                         dispatched.consumers.get(),
                         dispatched.silent.get(),
                         dispatched.inflight.get(),
@@ -324,14 +324,6 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         counters.drop(DropReason.EXPORTED)),
                 isPaused(),
                 session.notices());
-    }
-
-    /** The age of a stored message; 0 for the arrival time 0, which stands for no message. */
-    long ageMillis(long arrivalMillis) {
-        if (arrivalMillis == 0) {
-            return 0;
-        }
-        return Math.max(0, context.clock().millis() - AgeClock.corrected(context.clock(), arrivalMillis));
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.mqttdq.key.KeyEvaluationException;
 import dev.mqttdq.lifecycle.RunningUnit;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -273,7 +274,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return new QueueGroups.Group(
                 backlog.group(),
                 backlog.messages(),
-                managed.ageMillis(backlog.oldestArrivalMillis()),
+                AgeClock.ageMillis(context.clock(), backlog.oldestArrivalMillis()),
                 dispatcher.consumersOf(backlog.group()));
     }
 

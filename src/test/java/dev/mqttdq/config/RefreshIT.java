@@ -85,7 +85,8 @@ class RefreshIT {
             assertThat(properties.at("/bridges/up/filter_topic/1").asString()).isEqualTo("b/#");
             assertThat(properties.at("/remotes/cloud/password").asString()).isEqualTo(Secret.MASK);
             assertThat(properties.at("/remotes/other/server").asString()).isEqualTo("127.0.0.1:3");
-            assertThat(context.getBean(MqttDqProperties.class).getRemotes()).containsOnlyKeys("cloud", "other");
+            assertThat(context.getBean(MqttDqProperties.class).current().remotes())
+                    .containsOnlyKeys("cloud", "other");
             assertThat(send(ports.get(1), "GET", "/actuator/integrationgraph", ""))
                     .containsPattern("up-out-\\d+-publisher")
                     .doesNotContain("#0", "\"count\"", "successes");

@@ -6,7 +6,6 @@ import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.NameChange;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.CanarySettings;
 import dev.mqttdq.config.settings.ClusterSettings;
 import dev.mqttdq.config.settings.EngineSettings;
@@ -74,10 +73,6 @@ public final class MqttDqProperties implements ActiveConfiguration {
 
     public EngineSettings getEngine() {
         return current().engine();
-    }
-
-    public Map<String, BrokerSettings> getRemotes() {
-        return current().remotes();
     }
 
     public Map<String, BridgeSettings> getBridges() {

@@ -66,7 +66,7 @@ public final class Relays implements RuntimeWarnings {
         return username.substring(username.lastIndexOf('/') + 1);
     }
 
-    /** The user name of that client; null if it is anonymous, or the peer is older than 0.11.0. */
+    /** The user name of that client; null if it is anonymous. */
     public static @Nullable String userOf(String username) {
         String[] parts = username.split("/", -1);
         String user = parts[parts.length - 2];

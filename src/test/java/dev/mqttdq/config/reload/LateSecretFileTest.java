@@ -134,7 +134,7 @@ class LateSecretFileTest {
         for (int i = 0; i < polls; i++) {
             service.pollFile();
         }
-        return service.properties().getRemotes().get("r").server();
+        return service.current().remotes().get("r").server();
     }
 
     private @Nullable String variable(String name) {
