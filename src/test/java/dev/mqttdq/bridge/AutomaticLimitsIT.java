@@ -81,7 +81,10 @@ class AutomaticLimitsIT {
             send(50);
             kept = awaitQueued(service, kept - 6, kept + 10);
 
+            // A write of the service would take some of the measured space.
+            service.freeze();
             occupy(free());
+            service.thaw();
             await().until(() -> free() >= VOLUME / 20);
             // A twentieth is 168 pictures, and a segment up to 105. The oldest segments are partly dropped already.
             kept = awaitQueued(service, kept - 280, kept - 1);
