@@ -269,6 +269,7 @@ public final class MqttListener
     @Override
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
+        problem().ifPresent(cause -> warnings.add("listener: " + cause));
         context.connectionLimit().warning().ifPresent(warnings::add);
         activeFileUsers().ifPresent(users -> warnings.addAll(users.warnings()));
         warnings.addAll(context.storedSessions().warnings());
@@ -277,7 +278,8 @@ public final class MqttListener
 
     @Override
     public boolean degradesStatus() {
-        return context.connectionLimit().warning().isPresent()
+        return problem != null
+                || context.connectionLimit().warning().isPresent()
                 || activeFileUsers().filter(PasswordFileUsers::locksOutMany).isPresent();
     }
 

@@ -58,6 +58,8 @@ class QueueListenerHealthTest {
                     .asString()
                     .startsWith("cannot listen on port " + taken.getLocalPort());
             assertThat(problemGauge()).isOne();
+            assertThat(started.degradesStatus()).isTrue();
+            assertThat(started.warnings()).singleElement().asString().startsWith("listener: cannot listen on port");
         }
     }
 

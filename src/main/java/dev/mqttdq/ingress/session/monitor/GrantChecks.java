@@ -94,7 +94,7 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
                         WarningKind.SESSION_DISCARDED,
                         "started a new session at %s, because messages from before could exceed the deadline"
                                 .formatted(subscription.source().displayName()),
-                        "No action is needed. Publish again the commands that are still wanted");
+                        "If commands were sent meanwhile and are still wanted, publish them again");
     }
 
     /** Nobody asked for the default, so its reduction does not degrade the status. */
