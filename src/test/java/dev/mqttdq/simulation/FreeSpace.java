@@ -42,8 +42,8 @@ final class FreeSpace {
     }
 
     /** Whether an automatic limit may drop from this log now. */
-    boolean forcesDrops(PartitionLog log) {
+    boolean forcesDrops(PartitionLog log, boolean hasQuota) {
         SimulatedDisk disk = automatic.get(log);
-        return disk != null && !disk.hasRoom() && log.totals().diskShare() > GUARANTEED_BYTES;
+        return disk != null && (hasQuota || !disk.hasRoom()) && log.totals().diskShare() > GUARANTEED_BYTES;
     }
 }

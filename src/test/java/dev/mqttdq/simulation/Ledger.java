@@ -46,6 +46,9 @@ final class Ledger {
     /** The longest back-off before a failed write is retried. */
     private static final Duration STORAGE_RECOVERY = Duration.ofSeconds(31);
 
+    /** A write that fails beside free space indicates a quota, and a backlog above its floor then stops growing. */
+    private static final Duration QUOTA_REMEMBERED = Duration.ofMinutes(1);
+
     private static final byte[] TIME_PREFIX = ("{\"" + Message.TIME_FIELD + "\":").getBytes(StandardCharsets.UTF_8);
 
     private static final String AROUND_FAULT = "it was settled around a crash or disk fault";
@@ -89,6 +92,9 @@ final class Ledger {
 
     /** Bridges that were disabled and have not subscribed again yet. */
     private final Set<String> purging = new HashSet<>();
+
+    /** Retained topics with {@code live_first} whose source has hidden the retain flag, as MQTT 3.1.1 does. */
+    private final Set<String> unflagged = new HashSet<>();
 
     /** Topics with a replay, of which only the retained value has to be current. */
     private final Set<String> replayed = new HashSet<>();
@@ -516,6 +522,17 @@ final class Ledger {
         message.copied |= routes.apply(message.route).host().equals(host);
     }
 
+    void storedWithoutRetainFlag(Message message) {
+        if (message.isRetained() && routes.apply(message.route).liveFirst()) {
+            unflagged.add(message.topic);
+        }
+    }
+
+    /** Whether an older message may follow on this topic, so that only its retained value has to be current. */
+    private boolean mayEndWithOlder(String topic) {
+        return replayed.contains(topic) || unflagged.contains(topic);
+    }
+
     void retainedAtDestination(Message message) {
         lastRetained.put(message.topic, message);
         message.retainedAtDestination = true;
@@ -629,7 +646,8 @@ final class Ledger {
     }
 
     private boolean isOverflowing(Route route, PartitionLog log) {
-        if (freeSpace.forcesDrops(log)) {
+        boolean hasQuota = faults.within(QUOTA_REMEMBERED, route.host(), Fault.DISK_EXHAUSTED::equals);
+        if (freeSpace.forcesDrops(log, hasQuota)) {
             reach.occurred(Event.OVERFLOW_WITHOUT_ROOM);
             return true;
         }
@@ -719,7 +737,7 @@ final class Ledger {
                 message);
         if (message.deliveries > 0) {
             require(!faults.isEmpty() || isRepeated(message), "%s was duplicated although nothing had failed", message);
-        } else if (route.keepsOrderOf(message)) {
+        } else if (route.keepsOrderOf(message) && !unflagged.contains(message.topic)) {
             if (route.queue() && message.writes > 1 && isTooOld(message, route)) {
                 ordering.mayBeLate(message, "its first copy expired, and the source sent it again");
             }
@@ -851,11 +869,11 @@ final class Ledger {
     private boolean mustBeLast(Message current) {
         return current.deliveries > 0
                 && routes.apply(current.route).keepsOrderOf(current)
-                && (current.retainedAtDestination || !replayed.contains(current.topic));
+                && (current.retainedAtDestination || !mayEndWithOlder(current.topic));
     }
 
     private Message last(String topic) {
-        return (replayed.contains(topic) ? lastRetained : lastDelivered).get(topic);
+        return (mayEndWithOlder(topic) ? lastRetained : lastDelivered).get(topic);
     }
 
     private @Nullable String whyNotLast(Message current) {

@@ -187,6 +187,9 @@ final class ObservedLogs implements LogStore {
                 if (!Append.isReplayed(key)) {
                     ledger.stamped(appended.get(i), append.message().arrivedAtMillis(), observed.isReceiver());
                 }
+                if (!append.message().retain()) {
+                    ledger.storedWithoutRetainFlag(appended.get(i));
+                }
                 if (Append.isReplayed(key)) {
                     ledger.replayed(appended.get(i));
                 } else if (Append.isRestored(key)) {
