@@ -85,7 +85,7 @@ final class CurrentFirstBench {
                 "| Disk writes while %,d messages drain beside 10 new ones a second, with `live_first` | %.1f MB | Without: %.1f MB |%n",
                 PACED_BACKLOG, megabytesWrittenInDrain(true), megabytesWrittenInDrain(false));
         System.out.printf(
-                "| An alarm among %,d readings, after a restart with a 128 MB heap | %.2f s | |%n",
+                "| An alarm among %,d readings, from the start of the process with a 128 MB heap | %.2f s | |%n",
                 readings, alarmAfterRestart(readings));
     }
 
@@ -217,9 +217,10 @@ final class CurrentFirstBench {
                 service.status().await("bulk", stats -> stats.enqueue() > readings);
                 service.terminate();
             }
+            long started = System.nanoTime();
             try (ServiceProcess service = site.builder.start().awaitReady()) {
                 LinkBench.operate(service, "resume");
-                return secondsUntil(System.nanoTime(), () -> subscriber.log().size() > 0);
+                return secondsUntil(started, () -> subscriber.log().size() > 0);
             }
         }
     }

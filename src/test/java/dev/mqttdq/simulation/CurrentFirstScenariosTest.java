@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rare topics and {@code live_first} overtake a backlog. Each payload starts with the number of its message. */
@@ -171,6 +172,44 @@ class CurrentFirstScenariosTest {
         assertThat(numbers("a/#")).contains(published - SENSORS, published - 1).hasSizeLessThan(BACKLOG / 2);
         site.run(ofMinutes(5));
         assertThat(numbers("a/#")).doesNotHaveDuplicates().hasSize(published);
+    }
+
+    /** With few messages each, all topics of a fleet could count as rare. */
+    @ParameterizedTest
+    @CsvSource({"100, 100, true", "100, 30, true", "100, 100, false", "100, 30, false"})
+    void aNewMessageDoesNotWaitForManyRareTopics(int topics, int each, boolean liveFirst) {
+        useSlowLink();
+        site.start(liveFirst ? LIVE_FIRST : PLAIN);
+        site.uplink.setState(Link.State.REFUSING);
+        IntStream.range(0, topics * each).forEach(index -> publish("a/" + index % topics + "/temperature"));
+        site.run(ofMinutes(10));
+        reconnect();
+        site.run(ofSeconds(3));
+
+        String topic = liveFirst ? "a/1/temperature" : ALARM;
+        publish(topic);
+        site.run(ofSeconds(2));
+
+        assertThat(numbers(topic)).contains(published - 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewMessageOvertakesTheRareTopicsOfTheOutage(boolean liveFirst) {
+        useSlowLink();
+        collectBacklog(liveFirst ? LIVE_FIRST : PLAIN);
+        publishReadings(3 * BACKLOG);
+        IntStream.range(0, 1_000).forEach(index -> publish("a/state/" + index % 100));
+        site.run(ofMinutes(10));
+        reconnect();
+        site.run(ofSeconds(2));
+
+        String topic = liveFirst ? "a/1" : ALARM;
+        publish(topic);
+        site.run(ofSeconds(3));
+
+        assertThat(numbers(topic)).contains(published - 1);
+        assertThat(numbers("a/state/#")).hasSizeBetween(100, 900);
     }
 
     @Test

@@ -66,7 +66,7 @@ public final class PartitionFeed {
     private static final int READ_BYTES = 256 << 10;
 
     /** The most messages that go ahead in one read. Further ones stay on disk, where newer ones can replace them. */
-    private static final int AHEAD_BATCH = 64;
+    private static final int AHEAD_BATCH = 16;
 
     /** Longer than any wait for a subscriber, whose end resumes the topic. */
     private static final Duration UNTIL_RESUMED = Duration.ofDays(365);

@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -21,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class ReadAhead {
 
     private final Deque<StoredMessage> history = new ArrayDeque<>();
-    private final TreeMap<Long, StoredMessage> ahead = new TreeMap<>();
+
+    /** In the order of reading, because the store dispatches the most urgent first. */
+    private final Deque<StoredMessage> ahead = new ArrayDeque<>();
+
     private boolean isHistorysTurn;
 
     int size() {
@@ -52,19 +54,21 @@ final class ReadAhead {
 
     /** @param keepsOrder whether the earlier messages of a message's topic must go ahead with it */
     void addAhead(List<StoredMessage> messages, Predicate<StoredMessage> keepsOrder) {
+        TreeMap<Long, StoredMessage> byOffset = new TreeMap<>();
         Set<String> topics = new HashSet<>();
         for (StoredMessage message : messages) {
-            ahead.put(message.offset(), message);
+            byOffset.put(message.offset(), message);
             if (keepsOrder.test(message)) {
                 topics.add(message.message().topic());
             }
         }
-        long last = ahead.lastKey();
+        long last = byOffset.lastKey();
         remove(
                 history,
                 earlier -> earlier.offset() < last
                         && topics.contains(earlier.message().topic()),
-                earlier -> ahead.put(earlier.offset(), earlier));
+                earlier -> byOffset.put(earlier.offset(), earlier));
+        ahead.addAll(byOffset.values());
     }
 
     /**
@@ -78,16 +82,19 @@ final class ReadAhead {
         if (ahead.isEmpty()) {
             return history.poll();
         }
-        Map.Entry<Long, StoredMessage> first = ahead.firstEntry();
         StoredMessage older = history.peek();
-        boolean takesHistory = alternates && isHistorysTurn && older != null && older.offset() < first.getKey();
+        boolean takesHistory = alternates && isHistorysTurn && older != null && precedesAllAhead(older);
         isHistorysTurn = !takesHistory;
-        return takesHistory ? history.remove() : ahead.remove(first.getKey());
+        return takesHistory ? history.remove() : ahead.remove();
+    }
+
+    private boolean precedesAllAhead(StoredMessage message) {
+        return ahead.stream().allMatch(other -> message.offset() < other.offset());
     }
 
     void remove(Predicate<StoredMessage> which, Consumer<StoredMessage> removed) {
         remove(history, which, removed);
-        remove(ahead.values(), which, removed);
+        remove(ahead, which, removed);
     }
 
     private static void remove(

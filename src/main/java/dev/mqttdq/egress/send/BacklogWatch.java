@@ -128,8 +128,9 @@ public final class BacklogWatch {
 
     private void request(PartitionFeed feed, Backlog backlog, BridgeSettings settings, boolean sending) {
         boolean rareTopics = backlog.isLong && settings.sendsRareTopicsFirst() && !feed.ordersAllTopics();
+        // Also while nothing is sent, or a message that arrives during a brief reconnect would join the history.
         Overtaking overtaking = new Overtaking(
-                rareTopics, sending && settings.liveFirst(), settings.batch().isEnabled());
+                rareTopics, settings.liveFirst(), settings.batch().isEnabled());
         // During an outage, the partition follows its appends without being asked.
         if (overtaking.equals(backlog.requested) && (!sending || backlog.awaitsResult)) {
             return;

@@ -31,6 +31,7 @@ public final class BacklogScan {
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps() / 2;
 
     private static final int MAX_RARE_AT_ONCE = 1_000;
+    private static final int QUEUED_PER_RARE = 10;
 
     /** Leaves a receiver of batches room to remember as many new messages. */
     private static final int MAX_RARE_SENT_TWICE = 250;
@@ -49,7 +50,10 @@ public final class BacklogScan {
      */
     private final OffsetBitmap chosen = new OffsetBitmap();
 
-    /** The new messages that have not been dispatched. */
+    /**
+     * The new messages that have not been dispatched, and go before all others: with {@link Overtaking#newMessages},
+     * or as the only one of a rare topic.
+     */
     private final OffsetBitmap fresh = new OffsetBitmap();
 
     private Overtaking overtaking = Overtaking.NONE;
@@ -89,14 +93,25 @@ public final class BacklogScan {
             nextOffset = endOffset;
         }
         if (nextOffset == endOffset && overtaking.rareTopics()) {
-            long affordable = Math.min(MAX_RARE_SENT_TWICE, (endOffset - settled.low()) / QUEUED_PER_SENT_TWICE);
-            rareTopics.beginChoosing(overtaking.sentTwice() ? (int) affordable : MAX_RARE_AT_ONCE);
+            rareTopics.beginChoosing(maxRare(endOffset - settled.low()));
         }
+    }
+
+    /** If most of a backlog went first, an alarm would wait for it as before. */
+    private int maxRare(long queued) {
+        if (overtaking.sentTwice()) {
+            return (int) Math.min(MAX_RARE_SENT_TWICE, queued / QUEUED_PER_SENT_TWICE);
+        }
+        return (int) Math.min(MAX_RARE_AT_ONCE, Math.max(RareTopics.MAX_RARE_MESSAGES, queued / QUEUED_PER_RARE));
     }
 
     private void add(long offset, ApplicationMessage message, long nowMillis) {
         nextOffset = offset + 1;
-        boolean goesAhead = rareTopics.add(offset, message, nowMillis) || fresh.contains(offset);
+        boolean isRare = rareTopics.add(offset, message, nowMillis);
+        if (isRare && rareTopics.hasOnlyOne(message.topic())) {
+            fresh.add(offset);
+        }
+        boolean goesAhead = isRare || fresh.contains(offset);
         Long expirySeconds = message.properties().messageExpiry();
         long lifetime = expirySeconds == null ? maxAgeMillis : Math.min(maxAgeMillis, 1000 * expirySeconds);
         if (lifetime != Long.MAX_VALUE && !goesAhead) {
@@ -126,7 +141,15 @@ public final class BacklogScan {
         return !isOld && !keepsOrder && settled.gaps() < MAX_GAPS;
     }
 
+    /** Only a new message moves the mark, so without one the messages behind it become stale too. */
+    private void forgetStaleAfterSilence(long nowMillis) {
+        if (nowMillis - markedAtMillis >= 2 * FRESH_MILLIS) {
+            fresh.clear();
+        }
+    }
+
     private void forgetStale(long offset, long nowMillis) {
+        forgetStaleAfterSilence(nowMillis);
         if (nowMillis - markedAtMillis >= FRESH_MILLIS) {
             fresh.remove(0, markedOffset);
             markedOffset = offset;
@@ -140,6 +163,10 @@ public final class BacklogScan {
      * @param nextMaxAgeMillis {@link Long#MAX_VALUE} for no limit. After a change, the backlog is read again.
      */
     public void configure(Overtaking next, long nextMaxAgeMillis) {
+        if (overtaking.newMessages() && !next.newMessages()) {
+            fresh.clear();
+        }
+        forgetStaleAfterSilence(clock.millis());
         overtaking = next;
         if (nextMaxAgeMillis != maxAgeMillis) {
             maxAgeMillis = nextMaxAgeMillis;
@@ -151,13 +178,10 @@ public final class BacklogScan {
         if (!next.rareTopics()) {
             rareTopics.endChoosing();
         }
-        if (!next.newMessages()) {
-            fresh.clear();
-        }
     }
 
     /**
-     * The lowest offset that goes ahead and is due, or {@link Long#MAX_VALUE}.
+     * The next offset that goes ahead and is due, or {@link Long#MAX_VALUE}.
      *
      * @param isDue tests an unsettled message
      */
@@ -168,12 +192,16 @@ public final class BacklogScan {
             }
             fresh.remove(first);
         }
+        long firstFresh = fresh.ceiling(0);
+        if (firstFresh != NONE) {
+            return firstFresh;
+        }
         long next = chosen.ceiling(dueFrom);
         while (next != NONE && (settled.contains(next) || !isDue.test(next))) {
             dueFrom = next + 1;
             next = chosen.ceiling(dueFrom);
         }
-        return Math.min(next, fresh.ceiling(0));
+        return next;
     }
 
     /** The lowest chosen offset from this one on, dispatched or not; or {@link Long#MAX_VALUE}. */

@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
 final class RareTopics {
 
     /** A topic with more queued messages is never rare. */
-    private static final int MAX_RARE_MESSAGES = 100;
+    static final int MAX_RARE_MESSAGES = 100;
 
     /** Each message that has gone first leaves a gap in the settled offsets, until the history has reached it. */
     private static final int MAX_CHOSEN_LATER = 4_000;
@@ -91,6 +91,12 @@ final class RareTopics {
         }
         topic.chosen = !topic.busy && (topic.chosen || !hadQueued) && chooseLater(topic, offset, nowMillis);
         return topic.chosen;
+    }
+
+    /** Whether the last message that was added is the only queued one of this topic. */
+    boolean hasOnlyOne(String name) {
+        Topic topic = topics.get(name.hashCode());
+        return topic != null && topic.count == 1;
     }
 
     private boolean makeRoomForTopic() {
