@@ -99,7 +99,10 @@ class RelayedSubscriptionsIT {
             assertThat(device.subscribe(OF_PUMP).payload().reasonCodes()).containsExactly(1);
 
             owner.startAgain();
-            owner.queues().await("commands", counts -> counts.subscribers() == 1);
+
+            // The API answers 503 until an instance has taken the queue over.
+            await().untilAsserted(() ->
+                    assertThat(owner.queues().counts("commands").subscribers()).isOne());
         }
     }
 
