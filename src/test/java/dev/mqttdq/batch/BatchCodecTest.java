@@ -306,10 +306,24 @@ class BatchCodecTest {
                 .containsExactly("devices/7/temp", "devices/7/raw");
         assertThat(BatchCodec.encode(batch)).isEqualTo(gzip(examples.get(0)));
         assertThat(new String(
-                        Receipt.decode(examples.get(1).getBytes(StandardCharsets.UTF_8))
+                        Receipt.decode(examples.get(2).getBytes(StandardCharsets.UTF_8))
                                 .encode(),
                         StandardCharsets.UTF_8))
-                .isEqualTo(examples.get(1).strip());
+                .isEqualTo(examples.get(2).strip());
+    }
+
+    @Test
+    void theDocumentedPreviewIsUnpackedAndWrittenAlike() throws InvalidBatchException {
+        String example = ManualPage.read(Path.of("docs/reference/batch-format.md"))
+                .blocks("jsonl")
+                .get(1);
+
+        BatchCodec.Batch batch = BatchCodec.decode(gzip(example), "site/", 0, LIMIT);
+
+        assertThat(batch.messages()).isEmpty();
+        assertThat(batch.previewed()).extracting(ApplicationMessage::topic).containsExactly("site/devices/7/alarm");
+        assertThat(batch.header().previews().get(0).after()).isEqualTo(new Preview.Place("kq3Zx0_b", 7005));
+        assertThat(BatchCodec.encode(batch)).isEqualTo(gzip(example));
     }
 
     @Test
