@@ -42,7 +42,7 @@ spec:
             - --spring.cloud.kubernetes.config.name=mqtt-dq
           env:
             - name: JAVA_TOOL_OPTIONS
-              value: "-XX:+ExitOnOutOfMemoryError -XX:MaxRAMPercentage=60 -Xms96m -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
+              value: "-XX:+ExitOnOutOfMemoryError -XX:MaxRAMPercentage=60 -Xms96m -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:-ShrinkHeapInSteps -Dlauncher.elastic-heap=true -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
             - name: MQTT_DQ_NODE_NAME
               valueFrom:
                 fieldRef:

@@ -15,7 +15,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /**
- * Lets the heap of a small machine grow during heavy traffic, and shrinks it afterwards. The launcher keeps that heap
+ * Lets a small heap grow during heavy traffic, and shrinks it afterwards. The launcher and the chart keep the heap
  * barely larger than its content. Messages in flight outlive the young generation, so a backlog would otherwise cause
  * a full collection every few megabytes. The maximum heap size does not change. Thread-safe.
  */
@@ -79,7 +79,7 @@ final class ElasticHeap {
             jvm.setVMOption("MaxHeapFreeRatio", "80");
             jvm.setVMOption("MinHeapFreeRatio", "65");
         } else {
-            // As in packaging/mqtt-dq.
+            // As in packaging/mqtt-dq and the chart's jvmOptions.
             jvm.setVMOption("MinHeapFreeRatio", "10");
             jvm.setVMOption("MaxHeapFreeRatio", "20");
             System.gc();
