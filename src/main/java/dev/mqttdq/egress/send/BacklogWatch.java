@@ -45,7 +45,6 @@ public final class BacklogWatch {
         /** Keeps the requests from piling up at a hung partition. */
         boolean awaitsResult;
 
-        boolean wasChecked;
         long checkedAtNanos;
         long takenAtCheck;
     }
@@ -73,15 +72,12 @@ public final class BacklogWatch {
         }
         nextCheckNanos = nowNanos + CHECK.toNanos();
         for (PartitionFeed feed : parts.feeds().all()) {
-            // A scan that begins with the outage sees each message as it is stored, and reads none back.
-            if (!sending || hasBacklog(feed, settings)) {
+            if (hasBacklog(feed, settings)) {
                 Backlog backlog = backlogs.computeIfAbsent(feed, any -> new Backlog());
                 if (sending) {
                     measure(feed, backlog, settings, nowNanos);
                 }
-                if (!sending || needsScan(feed, backlog, settings)) {
-                    request(feed, backlog, settings, sending);
-                }
+                request(feed, backlog, settings, sending);
             } else if (backlogs.remove(feed) != null) {
                 feed.queue().endScan();
                 context.pace().require(feed.queue(), 0);
@@ -114,12 +110,6 @@ public final class BacklogWatch {
         return ageMillis >= BACKLOG_MILLIS || isPaced.test(feed);
     }
 
-    /** Reading a backlog twice would slow down a bridge that is only briefly behind its source. */
-    private static boolean needsScan(PartitionFeed feed, Backlog backlog, BridgeSettings settings) {
-        boolean needsExpiry = settings.pacesBacklog() || feed.ordersAllTopics();
-        return backlog.requested != null || backlog.isLong || needsExpiry || settings.liveFirst();
-    }
-
     /** A drain stays long until it ends, so that rare topics also overtake its last seconds. */
     private void measure(PartitionFeed feed, Backlog backlog, BridgeSettings settings, long nowNanos) {
         long queued = feed.unparked();
@@ -127,10 +117,9 @@ public final class BacklogWatch {
         boolean longAtLimit = rate > 0 && context.pace().backlog() > LONG_DRAIN_SECONDS * rate;
 
         // Only the last period counts, because a drain starts with a burst that fills the window.
-        boolean isMeasured = wasSending && backlog.wasChecked;
+        boolean isMeasured = wasSending && backlog.requested != null;
         double seconds = isMeasured ? (nowNanos - backlog.checkedAtNanos) / 1e9 : 0;
         boolean longAsMeasured = queued * seconds > LONG_DRAIN_SECONDS * (feed.taken() - backlog.takenAtCheck + 1);
-        backlog.wasChecked = true;
         backlog.checkedAtNanos = nowNanos;
         backlog.takenAtCheck = feed.taken();
 
