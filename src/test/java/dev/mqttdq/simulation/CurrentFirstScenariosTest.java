@@ -244,9 +244,7 @@ class CurrentFirstScenariosTest {
 
     @Test
     void aNewPoisonMessageDoesNotStopTheHistory() {
-        Restrictions restrictions = new Restrictions(site.scheduler);
-        restrictions.hangsUpOn = "a/poison"::equals;
-        site.cloud.model.policies.add(restrictions);
+        hangUpOn("a/poison");
         collectBacklog(LIVE_FIRST);
         reconnect();
         site.run(ofSeconds(2));
@@ -255,6 +253,47 @@ class CurrentFirstScenariosTest {
         site.run(ofSeconds(90));
 
         assertThat(numbers("a/#").stream().distinct()).hasSize(published);
+    }
+
+    /** While a partition has suspects, all messages of its connection are sent one at a time. */
+    @Test
+    void suspectsOfTheHistoryDoNotWaitForAStreamOfRareTopics() {
+        useSlowLink();
+        hangUpOn("a/poison");
+        collectBacklog(PLAIN + "bridges.up.pool_size = 1");
+        IntStream.range(0, 101).forEach(index -> site.local.publish("a/poison", "-1"));
+        publishReadings(BACKLOG);
+        reconnect();
+
+        for (int tenth = 0; tenth < 1_200; tenth++) {
+            publish("a/order/" + tenth);
+            site.run(ofMillis(100));
+        }
+
+        assertThat(numbers("a/#").stream().distinct().count()).isGreaterThan(published - 100);
+    }
+
+    @Test
+    void aStreamOfNewMessagesIsNotSentOneAtATimeAheadOfSuspects() {
+        useSlowLink();
+        hangUpOn("a/poison");
+        collectBacklog(LIVE_FIRST);
+        reconnect();
+        site.run(ofSeconds(2));
+
+        site.local.publish("a/poison", "-1");
+        for (int tenth = 0; tenth < 1_200; tenth++) {
+            IntStream.range(0, 4).forEach(index -> publish("a/" + published % SENSORS));
+            site.run(ofMillis(100));
+        }
+
+        assertThat(numbers("a/#").stream().distinct().count()).isGreaterThan(published - 100);
+    }
+
+    private void hangUpOn(String topic) {
+        Restrictions restrictions = new Restrictions(site.scheduler);
+        restrictions.hangsUpOn = topic::equals;
+        site.cloud.model.policies.add(restrictions);
     }
 
     /** 256 kbit/s, with a round trip of 200 ms. */

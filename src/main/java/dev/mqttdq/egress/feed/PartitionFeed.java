@@ -68,6 +68,9 @@ public final class PartitionFeed {
     /** The most messages that go ahead in one read. Further ones stay on disk, where newer ones can replace them. */
     private static final int AHEAD_BATCH = 16;
 
+    /** The next such read waits until fewer are left, because a new message cannot overtake those that are read. */
+    private static final int AHEAD_RESERVE = 4;
+
     /** Longer than any wait for a subscriber, whose end resumes the topic. */
     private static final Duration UNTIL_RESUMED = Duration.ofDays(365);
 
@@ -361,7 +364,7 @@ public final class PartitionFeed {
     /** Reads the messages that go ahead of the history. Call it before {@link #replenish}. */
     public void replenishAhead() {
         long room = memory.available();
-        if (pollingAhead || readAhead.aheadSize() >= AHEAD_BATCH || !mayRead(room)) {
+        if (pollingAhead || readAhead.aheadSize() >= AHEAD_RESERVE || !mayRead(room)) {
             return;
         }
         pollingAhead = true;
@@ -456,12 +459,27 @@ public final class PartitionFeed {
     public @Nullable StoredMessage next(boolean alternates) {
         StoredMessage message = parked.poll();
         if (message == null && !isHeadHeldBack()) {
-            while ((message = readAhead.poll(alternates)) != null && (thin(message) || parked.parkIfBlocked(message))) {
+            while ((message = pollReadAhead(alternates)) != null && (thin(message) || parked.parkIfBlocked(message))) {
                 attempts.clearSuspect(message.offset());
             }
             if (message != null && !attempts.wasReadEarly(message.offset())) {
                 lastOffset = message.offset();
             }
+        }
+        return message;
+    }
+
+    /**
+     * While there are suspects, every message is sent alone, so the messages that go ahead must not delay them.
+     * Suspects in the history go first. One that other messages have pushed back is no longer suspected.
+     */
+    private @Nullable StoredMessage pollReadAhead(boolean alternates) {
+        StoredMessage message = readAhead.poll(alternates, attempts::leadsToSuspect);
+        if (message == null || !attempts.hasSuspects()) {
+            return message;
+        }
+        if (attempts.wasReadEarly(message.offset()) && !attempts.isSuspect(message.offset())) {
+            attempts.clearDistantSuspects(readAhead::isAhead);
         }
         return message;
     }

@@ -4,12 +4,10 @@ import dev.mqttdq.store.StoredMessage;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -54,38 +52,48 @@ final class ReadAhead {
 
     /** @param keepsOrder whether the earlier messages of a message's topic must go ahead with it */
     void addAhead(List<StoredMessage> messages, Predicate<StoredMessage> keepsOrder) {
-        TreeMap<Long, StoredMessage> byOffset = new TreeMap<>();
-        Set<String> topics = new HashSet<>();
         for (StoredMessage message : messages) {
-            byOffset.put(message.offset(), message);
             if (keepsOrder.test(message)) {
-                topics.add(message.message().topic());
+                remove(history, other -> precedesInTopic(other, message), ahead::add);
             }
+            ahead.add(message);
         }
-        long last = byOffset.lastKey();
-        remove(
-                history,
-                earlier -> earlier.offset() < last
-                        && topics.contains(earlier.message().topic()),
-                earlier -> byOffset.put(earlier.offset(), earlier));
-        ahead.addAll(byOffset.values());
+    }
+
+    private static boolean precedesInTopic(StoredMessage first, StoredMessage second) {
+        return first.offset() < second.offset()
+                && first.message().topic().equals(second.message().topic());
+    }
+
+    /** Whether the message at this offset waits among those that go ahead. */
+    boolean isAhead(long offset) {
+        return ahead.stream().anyMatch(message -> message.offset() == offset);
     }
 
     /**
-     * Removes the next message to send. A message of the history is sent only if it is older than all that go ahead, so
-     * the order per topic holds.
+     * Removes the next message to send. A message of the history never overtakes an earlier one of its topic.
      *
      * @param alternates whether the history gets every second turn
+     * @param isUrgent tests whether an offset of the history must not wait for the messages that go ahead
      */
     @Nullable
-    StoredMessage poll(boolean alternates) {
+    StoredMessage poll(boolean alternates, LongPredicate isUrgent) {
         if (ahead.isEmpty()) {
             return history.poll();
         }
         StoredMessage older = history.peek();
-        boolean takesHistory = alternates && isHistorysTurn && older != null && precedesAllAhead(older);
+        if (older == null) {
+            isHistorysTurn = true;
+            return ahead.remove();
+        }
+        boolean hasTurn = alternates && isHistorysTurn && precedesAllAhead(older);
+        boolean takesHistory = hasTurn || (isUrgent.test(older.offset()) && isFirstOfItsTopic(older));
         isHistorysTurn = !takesHistory;
         return takesHistory ? history.remove() : ahead.remove();
+    }
+
+    private boolean isFirstOfItsTopic(StoredMessage message) {
+        return ahead.stream().noneMatch(other -> precedesInTopic(other, message));
     }
 
     private boolean precedesAllAhead(StoredMessage message) {

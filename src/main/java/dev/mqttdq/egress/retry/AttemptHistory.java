@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /**
  * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in
@@ -34,6 +35,9 @@ public final class AttemptHistory {
     private final Set<Long> readEarly = new HashSet<>();
 
     private long readUpTo;
+
+    /** The highest offset that became a suspect without having gone ahead. */
+    private long lastSuspectInOrder = -1;
 
     /**
      * The history of one message.
@@ -88,7 +92,21 @@ public final class AttemptHistory {
     public void suspect(long offset) {
         if (suspects.size() < MAX_SUSPECTS) {
             suspects.add(offset);
+            if (!wasReadEarly(offset)) {
+                lastSuspectInOrder = Math.max(lastSuspectInOrder, offset);
+            }
         }
+    }
+
+    /** Whether sending in offset order from here soon reaches a suspect. */
+    public boolean leadsToSuspect(long offset) {
+        Long next = suspects.ceiling(offset);
+        return next != null && next <= lastSuspectInOrder;
+    }
+
+    /** Clears the suspects that had gone ahead, except those that are about to be sent. */
+    public void clearDistantSuspects(LongPredicate isNear) {
+        suspects.tailSet(lastSuspectInOrder, false).removeIf(offset -> !isNear.test(offset));
     }
 
     public boolean isSuspect(long offset) {
