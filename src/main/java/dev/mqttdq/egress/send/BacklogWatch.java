@@ -72,7 +72,8 @@ public final class BacklogWatch {
         }
         nextCheckNanos = nowNanos + CHECK.toNanos();
         for (PartitionFeed feed : parts.feeds().all()) {
-            if (hasBacklog(feed, settings)) {
+            // A scan that begins with the outage sees each message as it is stored, and reads none back.
+            if (!sending || hasBacklog(feed, settings)) {
                 Backlog backlog = backlogs.computeIfAbsent(feed, any -> new Backlog());
                 if (sending) {
                     measure(feed, backlog, settings, nowNanos);

@@ -97,7 +97,7 @@ public final class BacklogScan {
         }
     }
 
-    /** If most of a backlog went first, an alarm would wait for it as before. */
+    /** If most of a backlog went first, an alarm would wait for nearly all of it. */
     private int maxRare(long queued) {
         if (overtaking.sentTwice()) {
             return (int) Math.min(MAX_RARE_SENT_TWICE, queued / QUEUED_PER_SENT_TWICE);
