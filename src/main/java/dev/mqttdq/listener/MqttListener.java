@@ -269,7 +269,7 @@ public final class MqttListener
     @Override
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        problem().ifPresent(cause -> warnings.add("listener: " + cause));
+        problemWarning().ifPresent(warnings::add);
         context.connectionLimit().warning().ifPresent(warnings::add);
         activeFileUsers().ifPresent(users -> warnings.addAll(users.warnings()));
         warnings.addAll(context.storedSessions().warnings());
@@ -286,11 +286,15 @@ public final class MqttListener
     @Override
     public List<String> unappliedSettings() {
         List<String> unapplied = new ArrayList<>();
-        problem().ifPresent(cause -> unapplied.add("listener: " + cause));
+        problemWarning().ifPresent(unapplied::add);
         activeFileUsers()
                 .filter(PasswordFileUsers::locksOutMany)
                 .ifPresent(users -> unapplied.addAll(users.warnings()));
         return unapplied;
+    }
+
+    private Optional<String> problemWarning() {
+        return problem().map(cause -> "listener: " + cause);
     }
 
     private Optional<PasswordFileUsers> activeFileUsers() {
