@@ -523,7 +523,8 @@ final class Ledger {
     }
 
     void storedWithoutRetainFlag(Message message) {
-        if (message.isRetained() && routes.apply(message.route).liveFirst()) {
+        boolean sourceHidesFlag = message.isRetained() && message.sentOverMqtt3;
+        if (sourceHidesFlag && routes.apply(message.route).liveFirst()) {
             unflagged.add(message.topic);
         }
     }

@@ -71,6 +71,9 @@ final class Message {
     /** A batch has carried it without its arrival time. */
     boolean batchedWithoutTime;
 
+    /** A broker has sent it over MQTT 3.1.1, which has no Retain As Published. */
+    boolean sentOverMqtt3;
+
     boolean retainedAtDestination;
     int deliveries;
 

@@ -350,6 +350,9 @@ final class ModelConnection implements Link.Endpoint {
                     MqttProperties.SUBSCRIPTION_IDENTIFIER,
                     outgoing.subscription().identifier()));
         }
+        if (!v5 && message.tracked() != null) {
+            message.tracked().sentOverMqtt3 = true;
+        }
         boolean retain = outgoing.copy()
                 || (message.retain() && outgoing.subscription().option().isRetainAsPublished());
         send(new MqttPublishMessage(
