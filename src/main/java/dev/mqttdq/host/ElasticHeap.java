@@ -28,6 +28,8 @@ final class ElasticHeap {
 
     private static final Duration QUIET_PERIOD = Duration.ofMinutes(1);
 
+    private static final FreeRatios EXPANDED = new FreeRatios(65, 80);
+
     private final LongSupplier nanoTime;
     private final Consumer<Boolean> resize;
     private long lastCollection;
@@ -35,7 +37,7 @@ final class ElasticHeap {
 
     @Autowired
     ElasticHeap(LongSupplier nanoTime) {
-        this(nanoTime, ElasticHeap::resize);
+        this(nanoTime, FreeRatios.ofJvm()::apply);
     }
 
     /** @param resize receives true to expand the heap, and false to shrink it */
@@ -72,17 +74,32 @@ final class ElasticHeap {
         }
     }
 
-    /** The JVM applies the ratios at a full collection, and rejects a minimum above the maximum. */
-    private static void resize(boolean expand) {
-        HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        if (expand) {
-            jvm.setVMOption("MaxHeapFreeRatio", "80");
-            jvm.setVMOption("MinHeapFreeRatio", "65");
-        } else {
-            // As in packaging/mqtt-dq and the chart's jvmOptions.
-            jvm.setVMOption("MinHeapFreeRatio", "10");
-            jvm.setVMOption("MaxHeapFreeRatio", "20");
-            System.gc();
+    /** The shares of the heap, in percent, between which a full collection keeps the free space. */
+    record FreeRatios(int min, int max) {
+
+        private static final String MIN = "MinHeapFreeRatio";
+        private static final String MAX = "MaxHeapFreeRatio";
+
+        static FreeRatios ofJvm() {
+            return new FreeRatios(
+                    Integer.parseInt(jvm().getVMOption(MIN).getValue()),
+                    Integer.parseInt(jvm().getVMOption(MAX).getValue()));
+        }
+
+        /** Expands the heap, or restores these ratios. The JVM rejects a minimum above the maximum. */
+        void apply(boolean expand) {
+            if (expand) {
+                jvm().setVMOption(MAX, Integer.toString(Math.max(max, EXPANDED.max)));
+                jvm().setVMOption(MIN, Integer.toString(Math.max(min, EXPANDED.min)));
+            } else {
+                jvm().setVMOption(MIN, Integer.toString(min));
+                jvm().setVMOption(MAX, Integer.toString(max));
+                System.gc();
+            }
+        }
+
+        private static HotSpotDiagnosticMXBean jvm() {
+            return ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.mqttdq.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.host.ElasticHeap.FreeRatios;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +33,18 @@ class ElasticHeapTest {
         collectAt(110);
         checkAt(200);
         assertThat(expansions).containsExactly(true, false);
+    }
+
+    @Test
+    void restoresTheRatiosThatTheJvmWasStartedWith() {
+        FreeRatios started = FreeRatios.ofJvm();
+        assertThat(started).isNotEqualTo(new FreeRatios(10, 20));
+
+        started.apply(true);
+        assertThat(FreeRatios.ofJvm()).isEqualTo(new FreeRatios(65, 80));
+
+        started.apply(false);
+        assertThat(FreeRatios.ofJvm()).isEqualTo(started);
     }
 
     private void collectAt(long... times) {
