@@ -27,12 +27,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.util.FileSystemUtils;
 
-/** Opens the data that each release wrote, under another path, as a restored backup would be. */
+/**
+ * Opens the data that each release wrote, under another path, as a restored backup would be. The cases mostly wait, and
+ * each has its own brokers, so they run concurrently.
+ */
 @Tag("ci")
+@Execution(ExecutionMode.CONCURRENT)
 class FixtureIT {
 
     static List<String> fixtures() throws IOException {
