@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -111,25 +112,29 @@ class KafkaFormatIT {
         }
     }
 
+    static List<String> format3AndTheLatestRelease() {
+        return List.of("format-3", Releases.LATEST);
+    }
+
+    static List<String> olderReleasesWithFormat3() {
+        return Releases.olderFrom("691928e9");
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "format-3",
-                "691928e9",
-                "741382d0",
-                "c08f05df",
-                "a4d19e65",
-                "afc57e35",
-                "5de791fe",
-                "5d338352",
-                "c13f3419",
-                "6fdeb241",
-                "8abb615a",
-                "6bb7d018",
-                "33cf3d2f"
-            })
+    @MethodSource("format3AndTheLatestRelease")
     @Tag("ci")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
+        verifyBatchedLinksAndKeptMessages(deployment, directory);
+    }
+
+    @ParameterizedTest
+    @MethodSource("olderReleasesWithFormat3")
+    @Tag("upgrades")
+    void theRecordingsOfOlderReleasesOpenToo(String release, @TempDir Path directory) throws IOException {
+        verifyBatchedLinksAndKeptMessages(release, directory);
+    }
+
+    private static void verifyBatchedLinksAndKeptMessages(String deployment, Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         Path fixture = Path.of("src/test/upgrade/kafka-" + deployment + ".json.gz");
         try (Site site = new Site(kafka, deployment, directory, 1, BatchesAndReplay.BRIDGES);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
-@Tag("ci")
+@Tag("simulation")
 class ReproducibilityTest {
 
     private static final int SEEDS = 8;
