@@ -52,7 +52,8 @@ final class BatchRelay {
         }
         try {
             BatchCodec.Batch batch = BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES);
-            broker.trace.accept(batch.header().toString());
+            // A preview's payload prints its identity hash code, which differs between runs.
+            broker.trace.accept(batch.header().toString().replaceAll("\\[B@\\w+", "..."));
             batch.previewed().forEach(ledger::previewed);
             return new Message(
                     topic,
