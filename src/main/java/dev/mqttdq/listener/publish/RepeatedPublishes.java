@@ -32,28 +32,33 @@ public final class RepeatedPublishes {
 
     /** Null unless this packet repeats a message that is being stored, or with QoS 2 is stored. */
     public @Nullable Publication original(InboundPublish publish) {
-        boolean qos2 = publish.qos() == Qos.EXACTLY_ONCE;
-        Original known = (qos2 ? unreleased : unstored).get(publish.packetId());
-        if (known == null) {
-            return null;
+        Original known = publish.qos() == Qos.EXACTLY_ONCE ? unreleased.get(publish.packetId()) : null;
+        boolean mayRepeat;
+        if (known != null) {
+            mayRepeat =
+                    (publish.duplicate() || known.connection == connection) && known.publication.isPendingOrAccepted();
+        } else {
+            known = unstored.get(publish.packetId());
+            mayRepeat = known != null && publish.duplicate() && known.publication.outcome() == Outcome.PENDING;
         }
-        boolean mayRepeat = qos2
-                ? (publish.duplicate() || known.connection == connection) && known.publication.isPendingOrAccepted()
-                : publish.duplicate() && known.publication.outcome() == Outcome.PENDING;
-        return mayRepeat && known.checksum == publish.checksum() ? known.publication : null;
+        return known != null && mayRepeat && known.checksum == publish.checksum() ? known.publication : null;
     }
 
     /** Takes a QoS 1 or 2 message that is no repeat. */
     public void add(InboundPublish publish, Publication publication) {
         Map<Integer, Original> originals = publish.qos() == Qos.EXACTLY_ONCE ? unreleased : unstored;
-        originals.remove(publish.packetId());
-        originals.put(publish.packetId(), new Original(publish.checksum(), connection, publication));
+        remember(originals, publish.packetId(), new Original(publish.checksum(), connection, publication));
+    }
+
+    private void remember(Map<Integer, Original> originals, int packetId, Original original) {
+        originals.remove(packetId);
+        originals.put(packetId, original);
         if (originals.size() > capacity) {
             originals.remove(originals.keySet().iterator().next());
         }
     }
 
-    /** Frees the oldest QoS 1 messages that have their outcome. */
+    /** Frees the oldest messages that have their outcome and await no PUBREL. */
     public void forgetStored() {
         Iterator<Original> oldestFirst = unstored.values().iterator();
         while (oldestFirst.hasNext() && oldestFirst.next().publication.outcome() != Outcome.PENDING) {
@@ -69,6 +74,11 @@ public final class RepeatedPublishes {
     public void connected(boolean resumed) {
         connection++;
         if (!resumed) {
+            unreleased.forEach((packetId, original) -> {
+                if (original.publication.outcome() == Outcome.PENDING) {
+                    remember(unstored, packetId, original);
+                }
+            });
             unreleased.clear();
         }
     }

@@ -79,6 +79,23 @@ class PublishQueueTest implements TaskLoop, PublishQueue.Owner {
         assertThat(repeats.original(message("ab/1"))).isNull();
     }
 
+    /** A second copy would follow the client's later messages, and replace them with {@code keep = latest}. */
+    @Test
+    void aNewSessionRepeatsAQos2MessageOnlyWhileThatWaitsForStorage() {
+        CompletableFuture<BitSet> write = routing.a.stall();
+        RepeatedPublishes repeats = new RepeatedPublishes(10);
+        Publication first = publish("a/1");
+        repeats.add(message("a/1"), first);
+
+        repeats.connected(false);
+        assertThat(repeats.original(message("a/1"))).isSameAs(first);
+        assertThat(repeats.original(message("a/other"))).isNull();
+
+        write.complete(new BitSet());
+        runTasks();
+        assertThat(repeats.original(message("a/1"))).isNull();
+    }
+
     @Test
     void messagesBehindABlockedDestinationAreChargedToIt() {
         routing.b = null;
