@@ -13,7 +13,7 @@
   <groupId>dev.mqttdq</groupId>
   <artifactId>mqtt-dq</artifactId>
   <!-- The only source of the version. CONTRIBUTING.md explains how to change it. -->
-  <version>0.16.0</version>
+  <version>0.17.0</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
   <!-- Empty, so that the packages do not inherit the home page of the parent. -->

@@ -186,7 +186,8 @@ accounts:
 
 # The volume of each replica. An upgrade that changes these values is refused.
 persistence:
-  # Volume size. To calculate it, see docs/operations/disk.md#sizing. To change it, see
+  # Volume size. It is no limit on k3s, kind or hostPath, where a backlog can fill three quarters of the node's disk.
+  # To calculate it, see docs/operations/disk.md#sizing. To change it, see
   # docs/install/kubernetes-recipes.md#resize-the-volumes
   size: 10Gi
   # Defaults to the cluster's default StorageClass.
@@ -265,8 +266,8 @@ readinessProbe: {}
 # Time to settle in-flight messages and close the store. terminationGracePeriodSeconds is this plus the drain timeout.
 shutdownTimeoutSeconds: 60
 
-# JVM options; -XX:+ExitOnOutOfMemoryError is always added. The defaults return unused memory to the operating system.
-jvmOptions: "-XX:MaxRAMPercentage=60 -Xms96m -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
+# JVM options; -XX:+ExitOnOutOfMemoryError is always added. The defaults let the heap grow during heavy traffic, and return unused memory to the operating system.
+jvmOptions: "-XX:MaxRAMPercentage=60 -Xms96m -XX:+UseSerialGC -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 -XX:-ShrinkHeapInSteps -Dlauncher.elastic-heap=true -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=10000"
 
 # Container resources. A partition needs 16 KB of heap, and up to 100 KB when busy. The heap also limits the message
 # size; see docs/reference/limits.md#memory
