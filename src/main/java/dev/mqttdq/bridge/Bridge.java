@@ -6,6 +6,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.StatusRules;
+import dev.mqttdq.config.ReplyRoute;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
@@ -151,7 +152,8 @@ final class Bridge implements RunningUnit {
                         context.systemClock(),
                         published,
                         remoteHistory.at(now.remote()),
-                        this::excludes));
+                        this::excludes,
+                        this::mapResponseTopic));
         inbound = new InboundFlow(
                 name,
                 subscription,
@@ -199,6 +201,11 @@ final class Bridge implements RunningUnit {
     /** Whether the stored messages of a topic must no longer be sent. */
     boolean excludes(String topic) {
         return TopicEdit.isWithdrawn(topic, currentSettings, context.sources().configuration());
+    }
+
+    private String mapResponseTopic(String responseTopic) {
+        return ReplyRoute.of(context.sources().configuration(), currentSettings, responseTopic)
+                .responseTopic();
     }
 
     private @Nullable String streamOf(int partition) {

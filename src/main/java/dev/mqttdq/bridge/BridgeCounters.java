@@ -50,6 +50,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -218,7 +219,8 @@ final class BridgeCounters {
             InstantSource systemClock,
             Consumer<StoredMessage> delivered,
             RemoteHistory.Server remote,
-            Predicate<String> excluded) {
+            Predicate<String> excluded,
+            UnaryOperator<String> responseTopics) {
         return new SendingContext(
                 retries,
                 this::published,
@@ -237,7 +239,8 @@ final class BridgeCounters {
                 new DrainPace.Inputs(received::sum, source.absence(), remote.paceFactor(), () -> drainDeadline),
                 sentFirst,
                 remote.topics(),
-                excluded);
+                excluded,
+                responseTopics);
     }
 
     void batches(BatchStats more) {

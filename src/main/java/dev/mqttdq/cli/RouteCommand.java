@@ -6,16 +6,21 @@ import dev.mqttdq.cli.support.NodeOption;
 import dev.mqttdq.cli.support.Terminal;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.InvalidConfigurationException;
+import dev.mqttdq.config.ReplyRoute;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.ConfigurationLoader;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
+import dev.mqttdq.config.value.ProtocolVersion;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(name = "route", description = "Show which bridges and queues match a topic.")
@@ -36,6 +41,13 @@ final class RouteCommand implements Runnable {
             description = "Source (default: local and listener).")
     @Nullable
     String broker;
+
+    @Option(
+            names = "--response-topic",
+            paramLabel = "TOPIC",
+            description = "Response Topic of an MQTT 5 request; shows how its reply returns.")
+    @Nullable
+    String responseTopic;
 
     @Mixin
     NodeOption node = new NodeOption();
@@ -59,7 +71,12 @@ final class RouteCommand implements Runnable {
         CheckCommand.report(configuration.notices(), terminal);
         List<String> sources = broker == null ? configuration.deviceSources() : List.of(broker);
         List<Route> routes = Route.of(configuration, topic, sources);
-        routes.forEach(route -> terminal.out().println(describe(route)));
+        for (Route route : routes) {
+            terminal.out().println(describe(route));
+            if (responseTopic != null && route.excludedBy() == null) {
+                terminal.out().println("  " + describeReply(configuration, route, responseTopic));
+            }
+        }
         if (routes.isEmpty()) {
             terminal.out().println("no bridge matches " + topic);
         }
@@ -95,6 +112,25 @@ final class RouteCommand implements Runnable {
     private void printOtherSource(String subject, String source) {
         terminal.out()
                 .println("%s matches it at the source %s; give %2$s as the third argument".formatted(subject, source));
+    }
+
+    private static String describeReply(Configuration configuration, Route route, String written) {
+        Route.requireTopicName(written);
+        BridgeSettings bridge = Objects.requireNonNull(configuration.bridges().get(route.bridge()));
+        if (bridge.protoVer() != ProtocolVersion.V5 && !bridge.batch().isEnabled()) {
+            return "the Response Topic is lost, because the bridge publishes with MQTT 3.1.1";
+        }
+        ReplyRoute reply = ReplyRoute.of(configuration, bridge, written);
+        String sent = "Response Topic " + written + " (unchanged)";
+        if (!reply.responseTopic().equals(written)) {
+            sent = "Response Topic "
+                    + configuration.shown("bridges." + bridge.name() + ".remote_topic", reply.responseTopic());
+        }
+        if (reply.bridge() == null || reply.replyTopic() == null) {
+            return sent + "; no bridge forwards the reply";
+        }
+        String replyTopic = configuration.shown("bridges." + reply.bridge() + ".remote_topic", reply.replyTopic());
+        return sent + "; bridge " + reply.bridge() + " delivers the reply on " + replyTopic;
     }
 
     private static String describe(Route route) {

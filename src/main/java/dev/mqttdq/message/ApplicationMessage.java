@@ -52,10 +52,7 @@ public record ApplicationMessage(
             return Optional.of(this);
         }
         long left = interval - Math.max(0, nowMillis - arrivedAtMillis) / 1000;
-        return left <= 0
-                ? Optional.empty()
-                : Optional.of(new ApplicationMessage(
-                        topic, payload, qos, retain, arrivedAtMillis, properties.withMessageExpiry(left)));
+        return left <= 0 ? Optional.empty() : Optional.of(withProperties(properties.withMessageExpiry(left)));
     }
 
     /** The message with a Message Expiry Interval that ends at most this many seconds from now. */
@@ -65,8 +62,7 @@ public record ApplicationMessage(
         if (own != null && own <= interval) {
             return this;
         }
-        return new ApplicationMessage(
-                topic, payload, qos, retain, arrivedAtMillis, properties.withMessageExpiry(interval));
+        return withProperties(properties.withMessageExpiry(interval));
     }
 
     /** The message after a wait elsewhere, which counts towards its Message Expiry Interval. */
@@ -109,7 +105,7 @@ public record ApplicationMessage(
         }
         List<UserProperty> all = new ArrayList<>(properties.userProperties());
         all.add(new UserProperty(ARRIVED_AT, arrival.toString()));
-        return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, properties.withUserProperties(all));
+        return withProperties(properties.withUserProperties(all));
     }
 
     /** The time in an earlier bridge's {@link #ARRIVED_AT}. Any publisher can set it, so it may be no time at all. */
@@ -128,6 +124,10 @@ public record ApplicationMessage(
 
     public ApplicationMessage withPayload(byte[] other) {
         return new ApplicationMessage(topic, other, qos, retain, arrivedAtMillis, properties);
+    }
+
+    public ApplicationMessage withProperties(MessageProperties others) {
+        return new ApplicationMessage(topic, payload, qos, retain, arrivedAtMillis, others);
     }
 
     /**

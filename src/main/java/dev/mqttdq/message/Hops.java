@@ -81,6 +81,25 @@ public final class Hops {
         return properties.withUserProperties(after);
     }
 
+    /**
+     * A copy with another Response Topic. The tags of earlier sites cover that topic, so they are renewed. Otherwise
+     * those sites would not recognize the message if it came back, and it could loop.
+     */
+    public static MessageProperties withResponseTopic(String topic, MessageProperties properties, byte[] payload) {
+        MessageProperties changed = properties.withResponseTopic(topic);
+        List<UserProperty> renewed = new ArrayList<>();
+        for (UserProperty property : properties.userProperties()) {
+            SiteTag tag = property.key().equals(DIGEST) ? SiteTag.parse(property.value()) : null;
+            if (tag != null && tag.content() == SiteTag.contentOf(properties, payload)) {
+                SiteTag same = new SiteTag(SiteTag.contentOf(changed, payload), tag.topic(), tag.run());
+                renewed.add(new UserProperty(DIGEST, same.encode()));
+            } else {
+                renewed.add(property);
+            }
+        }
+        return changed.withUserProperties(renewed);
+    }
+
     /** A copy with the hop count incremented; the other properties keep their order. */
     public static MessageProperties counted(MessageProperties properties) {
         List<UserProperty> counted = new ArrayList<>(properties.userProperties());

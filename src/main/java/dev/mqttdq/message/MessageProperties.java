@@ -73,6 +73,10 @@ public record MessageProperties(
         return new MessageProperties(payloadFormat, messageExpiry, contentType, responseTopic, correlationData, others);
     }
 
+    public MessageProperties withResponseTopic(String topic) {
+        return new MessageProperties(payloadFormat, messageExpiry, contentType, topic, correlationData, userProperties);
+    }
+
     /** A copy with another Message Expiry Interval, in seconds. */
     public MessageProperties withMessageExpiry(long seconds) {
         return new MessageProperties(

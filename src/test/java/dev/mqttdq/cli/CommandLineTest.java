@@ -19,6 +19,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -129,6 +130,24 @@ class CommandLineTest {
         assertThat(run(command[1], file(settings), command[3])).isEqualTo(ExitCode.OK);
 
         assertThat(text(out)).isEqualTo(page.blocks("text").get(0));
+    }
+
+    @Test
+    void printsTheWayOfTheManualsReply() throws Exception {
+        ManualPage page = ManualPage.read(Path.of("docs/bridges/requests-and-replies.md"));
+        String[] command = page.blocks("sh").get(0).strip().split(" ");
+        command[2] = file(page.blocks("hocon").get(0));
+
+        assertThat(run(Arrays.copyOfRange(command, 1, command.length))).isEqualTo(ExitCode.OK);
+
+        assertThat(text(out)).isEqualTo(page.blocks("text").get(0));
+    }
+
+    @Test
+    void saysThatNoBridgeForwardsAReply() throws Exception {
+        run("route", file(GOOD), "devices/1", "--response-topic", "replies/1");
+
+        assertThat(text(out)).contains("Response Topic replies/1 (unchanged); no bridge forwards the reply");
     }
 
     @Test
@@ -347,7 +366,7 @@ class CommandLineTest {
         assertThat(run("--help")).isEqualTo(ExitCode.OK);
         assertThat(text(out)).contains("--mqtt-dq.config-file=FILE", "route", "Exit codes");
         assertThat(run("help", "route")).isEqualTo(ExitCode.OK);
-        assertThat(text(out)).contains("FILE TOPIC [BROKER]");
+        assertThat(text(out)).containsIgnoringWhitespaces("FILE TOPIC [BROKER]");
         out.reset();
 
         assertThat(run("version")).isEqualTo(ExitCode.OK);

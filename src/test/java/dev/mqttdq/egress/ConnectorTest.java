@@ -338,7 +338,8 @@ class ConnectorTest {
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),
-                        topic -> false));
+                        topic -> false,
+                        topic -> topic));
         pool.start();
         return pool;
     }

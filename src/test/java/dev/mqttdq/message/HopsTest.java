@@ -36,6 +36,17 @@ class HopsTest {
     }
 
     @Test
+    void anEarlierSiteRecognizesARequestWhoseResponseTopicWasRewritten() {
+        byte[] payload = {1};
+        MessageProperties request = through("north", MessageProperties.NONE.withResponseTopic("replies"), payload);
+
+        MessageProperties forwarded = through("south", Hops.withResponseTopic("a/replies", request, payload), payload);
+
+        assertThat(forwarded.responseTopic()).isEqualTo("a/replies");
+        assertThat(Hops.ledThrough("north", forwarded, payload)).isTrue();
+    }
+
+    @Test
     void eachSiteKeepsItsOwnTag() {
         SiteTag.Run run = new SiteTag.Run(-7, 4_000_000_000L);
         MessageProperties tagged = through(

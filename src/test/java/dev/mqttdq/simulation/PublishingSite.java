@@ -145,7 +145,8 @@ final class PublishingSite implements AutoCloseable {
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),
-                        topic -> false));
+                        topic -> false,
+                        topic -> topic));
         pool.start();
         runUntil("it is connected", Duration.ofMinutes(1), pool::isConnected);
         return new Outbound(pool, partitions);

@@ -91,7 +91,8 @@ public final class RemoteSide implements AutoCloseable {
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),
-                        topic -> false));
+                        topic -> false,
+                        topic -> topic));
     }
 
     /** Opened and sending. */

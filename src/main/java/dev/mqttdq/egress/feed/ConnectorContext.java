@@ -46,7 +46,7 @@ public record ConnectorContext(
 
     /** A message of the feed as it is forwarded, before the remote's limits apply. */
     public ApplicationMessage forwarded(PartitionFeed feed, StoredMessage stored, BridgeSettings settings) {
-        ApplicationMessage message = stored.message().correctedBy(runtime.messageClock());
+        ApplicationMessage message = withRemoteResponseTopic(stored.message().correctedBy(runtime.messageClock()));
         ArrivalField field = settings.arrival();
         if (field != null) {
             byte[] payload = field.addTo(message.payload(), message.firstArrivalMillis(arrivalMillis(stored)));
@@ -57,20 +57,20 @@ public record ConnectorContext(
             message = message.withArrivalProperty(Instant.ofEpochMilli(arrivalMillis(stored)));
         }
         String site = settings.site();
-        return site == null
-                ? message
-                : new ApplicationMessage(
-                        message.topic(),
-                        message.payload(),
-                        message.qos(),
-                        message.retain(),
-                        message.arrivedAtMillis(),
-                        Hops.through(
-                                site,
-                                run(),
-                                settings.remoteTopic(message.topic()),
-                                message.properties(),
-                                message.payload()));
+        if (site == null) {
+            return message;
+        }
+        String topic = settings.remoteTopic(message.topic());
+        return message.withProperties(Hops.through(site, run(), topic, message.properties(), message.payload()));
+    }
+
+    private ApplicationMessage withRemoteResponseTopic(ApplicationMessage message) {
+        String written = message.properties().responseTopic();
+        if (written == null) {
+            return message;
+        }
+        String atRemote = sending.responseTopics().apply(written);
+        return message.withProperties(Hops.withResponseTopic(atRemote, message.properties(), message.payload()));
     }
 
     /** Null in a cluster and with Kafka, where several instances rightly share a site. */

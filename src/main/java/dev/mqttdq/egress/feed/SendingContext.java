@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     could take the field
  * @param sentFirst counts the messages that were delivered ahead of older ones
  * @param excluded whether the stored messages of a topic must no longer be sent
+ * @param responseTopics gives the Response Topic that a request has at the remote
  */
 public record SendingContext(
         ConcurrentMap<String, Long> retries,
@@ -52,4 +54,5 @@ public record SendingContext(
         DrainPace.Inputs pace,
         LongAdder sentFirst,
         SubscribedTopics subscribedTopics,
-        Predicate<String> excluded) {}
+        Predicate<String> excluded,
+        UnaryOperator<String> responseTopics) {}
