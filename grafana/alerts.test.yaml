@@ -167,7 +167,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, bridge: half, status: partial}
             exp_annotations:
               summary: Bridge half is degraded
-              description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
+              description: Check the cause in the web UI or in status_reason.
               runbook: docs/reference/alerts.md#mqttdqbridgepartial
 
   - name: a lost local subscription is told of, but not that of a disabled bridge or a remote source
@@ -219,7 +219,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, bridge: old}
             exp_annotations:
               summary: The oldest message of bridge old is 1h 0m 0s old
-              description: The remote is unreachable or too slow. If it is connected, raise max_inflight or pool_size.
+              description: The bridge is paused, or its remote is unreachable or too slow. The advice in its status names the remedy.
               runbook: docs/reference/alerts.md#mqttdqbacklogold
       - eval_time: 10m
         alertname: MqttDqDiskHalfFull

@@ -79,7 +79,7 @@ groups:
           severity: warning
         annotations:
           summary: Bridge {{ $labels.bridge }} is degraded
-          description: Check the cause in the web UI or in status_reason. Resume the bridge if it is paused.
+          description: Check the cause in the web UI or in status_reason.
           runbook: docs/reference/alerts.md#mqttdqbridgepartial
 
       - alert: MqttDqLocalDisconnected
@@ -103,7 +103,7 @@ groups:
           severity: warning
         annotations:
           summary: The oldest message of bridge {{ $labels.bridge }} is {{ $value | humanizeDuration }} old
-          description: The remote is unreachable or too slow. If it is connected, raise max_inflight or pool_size.
+          description: The bridge is paused, or its remote is unreachable or too slow. The advice in its status names the remedy.
           runbook: docs/reference/alerts.md#mqttdqbacklogold
 
       - alert: MqttDqDiskHalfFull

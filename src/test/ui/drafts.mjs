@@ -109,10 +109,10 @@ const scenarios = {
   },
 
   async statusFilterEndsWithItsChip() {
-    await send('POST', `${API}/bridges/to-cloud/pause`);
+    await send('PATCH', `${API}/config`, {bridges: {'to-cloud': {enable: false}}});
     await open('');
-    await page.getByRole('button', {name: /^partial/}).click();
-    await send('POST', `${API}/bridges/to-cloud/resume`);
+    await page.getByRole('button', {name: /^disabled/}).click();
+    await send('PATCH', `${API}/config`, {bridges: {'to-cloud': {enable: true}}});
     await page.getByRole('button', {name: /^ok/}).waitFor();
     await page.locator('a.row', {hasText: 'to-cloud'}).waitFor();
   },

@@ -468,7 +468,6 @@ final class Bridge implements RunningUnit {
         counters.sample(now, connectors.flow(), AgeClock.isBehind(context.messageClock()));
         return counters.snapshot(
                         now,
-                        paused,
                         buffers,
                         sending,
                         deadLetters(),

@@ -277,7 +277,6 @@ final class BridgeCounters {
     /** Combines the given state with the counters. */
     BridgeSnapshot snapshot(
             BridgeSettings settings,
-            boolean paused,
             List<BufferSnapshot> buffers,
             List<ConnectorSnapshot> connectors,
             @Nullable DeadLetters deadLetters,
@@ -290,7 +289,8 @@ final class BridgeCounters {
                 settings.source().name(),
                 settings.remote().name(),
                 settings.enable(),
-                paused,
+                false,
+                null,
                 new MessageCounts(
                         queue.enqueue(),
                         queue.dequeue(),

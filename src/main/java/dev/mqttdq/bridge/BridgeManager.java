@@ -21,6 +21,7 @@ import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ConnectDelay;
 import dev.mqttdq.replay.Replays;
 import dev.mqttdq.startup.Phases;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.BridgeLogs;
@@ -93,7 +94,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         moves = new TopicMoves(context, this::followed, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
-        addMissing(followed(), List.of());
+        addMissing(followed());
         configurations.addListener(this);
     }
 
@@ -101,14 +102,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return remains().stream().anyMatch(progress -> progress.name().equals(name));
     }
 
-    /** @param removed the bridges that this configuration has removed or renamed */
-    private void addMissing(Configuration configuration, List<ManagedBridge> removed) {
+    private void addMissing(Configuration configuration) {
         for (String name : configuration.bridges().keySet()) {
             if (!all().containsKey(name)) {
-                ManagedBridge bridge = new ManagedBridge(
-                        name, configuration, context, openOrphans, this::isStillOpen, this::isCoupled);
-                removed.forEach(bridge::keepPauseOf);
-                add(bridge);
+                add(new ManagedBridge(name, configuration, context, openOrphans, this::isStillOpen, this::isCoupled));
             }
         }
     }
@@ -150,7 +147,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         all().values().stream()
                 .filter(bridge -> !replaced.contains(bridge))
                 .forEach(bridge -> moves.recordNeighbours(bridge.settings()));
-        addMissing(now, removed);
+        addMissing(now);
     }
 
     /** Returns the bridges whose connectors have stopped. The others need a full rebuild. */
@@ -374,18 +371,18 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     @Override
-    public void pause(String name) {
+    public void pause(String name, Pause pause) {
         ManagedBridge bridge = enabled(name);
-        change(() -> bridge.pause(true));
-        log.info("{}: paused by an operator", bridge);
+        change(() -> bridge.pause(pause));
+        log.info("{}: paused {}", bridge, pause.origin());
     }
 
     @Override
     public void resume(String name) {
         ManagedBridge bridge = enabled(name);
         change(() -> {
-            bridge.pause(false);
             stay(bridge);
+            bridge.resume();
         });
         retry(name);
         log.info("{}: resumed by an operator", bridge);
@@ -489,6 +486,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         if (!all().containsKey(bridge)) {
             new StoredSelections(context.engine().catalog()).delete(bridge);
             copies.forget(bridge);
+            ManagedBridge.pauseOf(bridge, context.engine()).set(null);
             new StoredGaps(context.engine().catalog(), context.nanoTime()).delete(bridge);
             RemoteHistory.delete(context.engine().catalog(), bridge);
             PositionStore.delete(context.engine().catalog(), bridge);

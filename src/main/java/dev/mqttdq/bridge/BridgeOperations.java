@@ -7,6 +7,7 @@ import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.ScaleDown;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.OrphanQueue;
@@ -37,10 +38,10 @@ public interface BridgeOperations {
     Optional<LogId> unit(String bridge);
 
     /**
-     * Stops publishing. The connections stay open and messages are still stored. A pause survives rebuilds, and lasts
-     * until {@link #resume} or the end of the process. The Kafka engine stores it.
+     * Stops publishing. The connections stay open and messages are still stored. A pause is stored, and lasts
+     * until {@link #resume}.
      */
-    void pause(String bridge);
+    void pause(String bridge, Pause pause);
 
     /** Ends a pause, subscribes again after {@link ScaleDown#drain}, and includes a {@link #retry}. */
     void resume(String bridge);

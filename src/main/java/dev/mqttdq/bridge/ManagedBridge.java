@@ -13,14 +13,17 @@ import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.ManagedUnit;
-import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.lifecycle.StoredCounters;
+import dev.mqttdq.lifecycle.StoredPause;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.BridgeLogs;
+import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
@@ -35,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge, running or not. Its queue is opened if it is enabled, and set aside otherwise. Its counters and
- * pause flag survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
+ * A configured bridge, running or not. Its queue is opened if it is enabled, and set aside otherwise. Its counters
+ * survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
  */
 final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
@@ -52,7 +55,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     private final Trend trend = new Trend();
     private volatile Configuration configuration;
     private volatile LogId directory;
-    private final UnitState state;
+    private final StoredPause pause;
+    private final StoredCounters storedCounters;
     private volatile @Nullable LastKnown lastKnown;
 
     private record LastKnown(BridgeSnapshot snapshot, long atNanos) {}
@@ -78,9 +82,14 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         counters = new BridgeCounters(name, context.meters(), context.nanoTime());
         missingCopies = new MissingCopies(name, context);
         directory = ownDirectory();
-        state = UnitState.of(context.engine().catalog(), directory, counters.queue());
+        pause = pauseOf(name, context.engine());
+        storedCounters = new StoredCounters(context.engine().catalog(), directory, counters.queue());
         // Status messages connect before any bridge runs.
         restoreConnectionLimits();
+    }
+
+    static StoredPause pauseOf(String bridge, Engine engine) {
+        return new StoredPause(engine.catalog(), engine.bridgePauseKey(bridge));
     }
 
     private void restoreConnectionLimits() {
@@ -158,8 +167,13 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     }
 
     @Override
-    protected UnitState state() {
-        return state;
+    protected StoredPause storedPause() {
+        return pause;
+    }
+
+    @Override
+    protected StoredCounters storedCounters() {
+        return storedCounters;
     }
 
     @Override
@@ -240,8 +254,9 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         } else {
             now = withLastKnownBacklog(unowned());
         }
+        Pause paused = isWanted() ? pause.get() : null;
         return trend.sample(
-                now,
+                paused == null ? now : now.with(paused),
                 context.engine().bridgeLogs().freeBytes(directory),
                 settings().queue().hasAutomaticLimit(),
                 context.systemClock().instant());
@@ -267,7 +282,6 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
                 : "its owner " + owner.node() + " does not respond or does not have it in its configuration";
         return counters.snapshot(
                         settings(),
-                        state.isPaused(),
                         List.of(),
                         List.of(),
                         null,
@@ -286,7 +300,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         }
         Local enabled = problem() == null ? Local.OPENING : Local.DISCONNECTED;
         Local local = now.enable() ? enabled : Local.SUBSCRIBED;
-        return counters.snapshot(now, false, List.of(), List.of(), null, local, problem(), false, FlowStats.NONE);
+        return counters.snapshot(now, List.of(), List.of(), null, local, problem(), false, FlowStats.NONE);
     }
 
     @Override
@@ -348,20 +362,15 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return BridgePartitions.open(settings(), directory, context, counters.queue());
     }
 
-    /** Stays paused if it continues this paused bridge under a new name. */
-    void keepPauseOf(ManagedBridge removed) {
-        if (removed.name.equals(settings().renamedFrom())) {
-            state.renamedFrom(removed.state);
-        }
-    }
-
     /** Adopts the queue stored under its former name, if there is one. */
     private void takeOver(@Nullable String former) {
         if (former == null) {
             return;
         }
         LogId queue = context.engine().bridgeLogs().find(former).orElse(null);
-        if (queue == null) {
+        StoredPause formerPause = pauseOf(former, context.engine());
+        formerPause.load();
+        if (queue == null && formerPause.get() == null) {
             return;
         }
         if (!isAgreed()) {
@@ -369,14 +378,12 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
                     StorageException.Kind.LOCKED,
                     "the rename of '" + former + "' waits until all instances have the same configuration");
         }
+        takeOverPause(formerPause);
+        if (queue == null) {
+            return;
+        }
         if (ending.test(queue)) {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
-        }
-        // With a shared catalog, the pause is stored under the former name.
-        UnitState formerState = UnitState.of(context.engine().catalog(), queue, counters.queue());
-        if (formerState.isPaused()) {
-            state.pause(true);
-            formerState.pause(false);
         }
         if (isSetAsideByAnotherBridge(former)) {
             // That bridge may have sent newer retained messages. Only a bridge with a queue adopts logs as recovered.
@@ -385,6 +392,26 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         }
         context.engine().bridgeLogs().adopt(directory, queue);
         log.info("{}: took over the backlog of renamed bridge '{}'", this, former);
+    }
+
+    /** Also ends a pause under its former name, which it would otherwise take over when it opens. */
+    void resume() {
+        pause(null);
+        String former = settings().renamedFrom();
+        if (former != null) {
+            pauseOf(former, context.engine()).set(null);
+        }
+    }
+
+    /** A renamed bridge stays paused. One that has a queue of its own only recovers messages, and keeps running. */
+    private void takeOverPause(StoredPause former) {
+        Pause paused = former.get();
+        if (paused != null) {
+            if (!context.engine().bridgeLogs().holdsQueue(directory)) {
+                pause.set(paused);
+            }
+            former.set(null);
+        }
     }
 
     /** Whether another bridge has set this queue aside, and is enabled again. */
@@ -405,7 +432,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         if (replays != null) {
             replays.delivered().noteEarlierGap(gapMillis);
         }
-        bridge.pause(state.isPaused());
+        bridge.pause(pause.get() != null);
         return bridge;
     }
 
@@ -424,11 +451,16 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         // partitions count the messages that they find.
         counters.queue().setBacklogAside();
         BridgeLogs logs = context.engine().bridgeLogs();
+        Pause paused = pause.get();
         if (logs.exists(directory)) {
             missingCopies.purging(this::setAside);
             orphans.added();
         } else {
             logs.delete(directory);
+        }
+        // The Kafka engine deletes the documents of a unit that leaves its name.
+        if (paused != null && pause.get() == null) {
+            pause.set(paused);
         }
         return true;
     }

@@ -62,7 +62,7 @@ final class QueuesCommand {
                             stats.dropped(),
                             Formats.age(stats.oldestAgeMs()),
                             stats.deadLetters(),
-                            stats.problem());
+                            stats.problemOrPause());
                 }));
     }
 

@@ -5,6 +5,7 @@ import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.Waiter;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoreFutures;
@@ -131,12 +132,17 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return held != null && held.problem() == null;
     }
 
-    protected abstract UnitState state();
+    protected abstract StoredPause storedPause();
 
-    /** Pauses or resumes delivery, also across rebuilds. */
-    public final void pause(boolean paused) {
-        state().pause(paused);
-        applyPause();
+    protected abstract StoredCounters storedCounters();
+
+    /** Pauses delivery, or resumes it if the argument is null; see {@link StoredPause#set}. */
+    public final void pause(@Nullable Pause pause) {
+        try {
+            storedPause().set(pause);
+        } finally {
+            applyPause();
+        }
     }
 
     /**
@@ -146,14 +152,14 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
     final void applyPause() {
         R present = running;
         if (present != null) {
-            present.pause(state().isPaused());
+            present.pause(storedPause().get() != null);
         }
     }
 
     /** Takes over the counters of its latest owner, while it is stopped. */
     protected void restoreCounters() {
         ranHereLast = false;
-        state().restoreCounters();
+        storedCounters().restore();
     }
 
     final boolean ranHereLast() {
@@ -190,6 +196,8 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
     /** Begins to open its storage, or retires it. */
     final CompletableFuture<?> begin() {
         if (isWanted()) {
+            // A unit whose pause cannot be read does not start, so that it sends nothing by mistake.
+            storedPause().load();
             CompletableFuture<S> storage = open();
             opening = storage;
             return storage;
@@ -258,7 +266,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
                 boolean owned = isOwned();
                 ended.stop();
                 if (owned) {
-                    state().saveCounters();
+                    storedCounters().save();
                 }
                 log.debug("{}: stopped", this);
             } catch (InterruptedException e) {
@@ -313,7 +321,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
 
     final void saveCounters() {
         if (isOwned()) {
-            state().saveCounters();
+            storedCounters().save();
         }
     }
 }

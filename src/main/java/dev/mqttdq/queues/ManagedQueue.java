@@ -5,7 +5,8 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.lifecycle.ManagedUnit;
-import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.lifecycle.StoredCounters;
+import dev.mqttdq.lifecycle.StoredPause;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.queues.dispatch.Priority;
@@ -14,6 +15,7 @@ import dev.mqttdq.queues.registry.CommonQueueSettings;
 import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.Retention;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
@@ -45,7 +47,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     private volatile QueueDefinition definition;
     private volatile CommonQueueSettings commonSettings;
     private volatile boolean compresses;
-    private final UnitState state;
+    private final StoredPause pause;
+    private final StoredCounters storedCounters;
 
     /** What is reported while the queue does not run. */
     private volatile PartitionSnapshot lastStored = PartitionSnapshot.empty(null, false);
@@ -61,7 +64,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         Evictions evictions = new Evictions(this::name, this::keepsAsDeadLetter, context.nanoTime());
         counters = new QueueCounters(evictions);
         status = new QueueStatus(counters, dispatched, evictions, this::keepsAsDeadLetter);
-        state = context.stores().state(definition.id(), counters);
+        pause = context.stores().pause(definition.id());
+        storedCounters = context.stores().counters(definition.id(), counters);
     }
 
     private interface Action {
@@ -104,13 +108,14 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         return compresses;
     }
 
-    boolean isPaused() {
-        return state.isPaused();
+    @Override
+    protected StoredPause storedPause() {
+        return pause;
     }
 
     @Override
-    protected UnitState state() {
-        return state;
+    protected StoredCounters storedCounters() {
+        return storedCounters;
     }
 
     @Override
@@ -279,6 +284,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         PartitionSnapshot stored = running == null ? lastStored : running.stored();
         IngressState session = running == null ? IngressState.INITIAL : running.session();
         DeadLetters letters = deadLetters();
+        Pause paused = pause.get();
         QueueStatus.Result assessed = status.assess(
                 new QueueStatus.Facts(
                         definition.settings(),
@@ -289,7 +295,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         commonSettings.problem(),
                         running == null ? null : running.outcomeProblem(),
                         running == null ? null : running.deadLetterProblem(),
-                        isPaused()),
+                        paused),
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason::isOfAge);
         long replaced = counters.drop(DropReason.REPLACED);
@@ -322,7 +328,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         counters.drop(DropReason.TOO_OLD),
                         counters.skippedOutcomes().sum(),
                         counters.drop(DropReason.EXPORTED)),
-                isPaused(),
+                paused,
                 session.notices());
     }
 

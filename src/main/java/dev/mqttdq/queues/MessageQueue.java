@@ -136,7 +136,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
 
     @Override
     public void start() {
-        pause(managed.isPaused());
+        pause(managed.storedPause().get() != null);
         // The settings may have changed while the store was opening, and it has no eviction handler yet.
         reconfigure();
         inbound.start();

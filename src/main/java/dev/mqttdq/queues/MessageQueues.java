@@ -5,8 +5,10 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.ConsumerView;
+import dev.mqttdq.status.Pause;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The message queues of this instance. Thread-safe. Reads never block. A change is durable and applied when its method
@@ -41,8 +43,8 @@ public interface MessageQueues {
     /** Deletes a queue with its messages; its subscriptions wait for the name to exist again. */
     void delete(String name);
 
-    /** Pauses or resumes delivery, until the process ends. Messages are still stored. */
-    void pause(String name, boolean paused);
+    /** Pauses delivery, or resumes it if the pause is null. A paused queue still stores messages. */
+    void pause(String name, @Nullable Pause pause);
 
     /** Appends outcomes from another instance in order, with their arrival times, and returns when they are durable. */
     void putAll(String name, List<ApplicationMessage> messages);

@@ -28,6 +28,7 @@ import dev.mqttdq.queues.registry.QueueDefinition;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.startup.Phases;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessages;
@@ -42,6 +43,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.event.ContextClosedEvent;
@@ -105,12 +107,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
                 .toList();
         inParallel(former, ManagedQueue::quiesce);
         end(former);
-        former.forEach(queue -> {
-            if (queue.isPaused() && !added.isPaused()) {
-                added.pause(true);
-            }
-            all().remove(queue.name());
-        });
+        former.forEach(queue -> all().remove(queue.name()));
         add(added);
     }
 
@@ -280,12 +277,12 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     }
 
     @Override
-    public void pause(String name, boolean paused) {
+    public void pause(String name, @Nullable Pause pause) {
         change(() -> {
             ManagedQueue queue = queue(name);
-            queue.pause(paused);
+            queue.pause(pause);
             BrokerSettings source = queue.commonSettings().source();
-            if (!paused && source != null) {
+            if (pause == null && source != null) {
                 ConnectDelay.endBackOff(context.network(), source);
             }
         });

@@ -7,6 +7,7 @@ import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueFinding.Kind;
 import dev.mqttdq.status.LossDetector;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -52,7 +53,7 @@ final class QueueStatus {
             @Nullable String sourceProblem,
             @Nullable String outcomeProblem,
             @Nullable String deadLetterProblem,
-            boolean paused) {}
+            @Nullable Pause pause) {}
 
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
     record Result(List<QueueFinding> findings, @Nullable String problem) {}
@@ -173,8 +174,8 @@ final class QueueStatus {
         }
         add(found, Kind.SOURCE, queue.sourceProblem());
         add(found, Kind.SOURCE, withoutRefusals(queue.session()).problemOrWarning());
-        if (queue.paused()) {
-            found.add(Kind.PAUSED.with("paused: messages are stored but not delivered"));
+        if (queue.pause() != null) {
+            found.add(paused(queue.pause(), queue));
         }
         Optional.ofNullable(dispatched.silentFinding).ifPresent(found::add);
         found.addAll(dispatched.findings);
@@ -202,6 +203,17 @@ final class QueueStatus {
             found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
         }
         return found;
+    }
+
+    private static QueueFinding paused(Pause pause, Facts queue) {
+        String message = "paused " + pause.origin() + ": messages are stored but not delivered";
+        boolean nearsLimit = Pause.nearsLimit(
+                        queue.stored().messages(), queue.settings().maxMessages())
+                || Pause.nearsLimit(queue.stored().liveBytes(), queue.settings().maxMessageBytes());
+        if (nearsLimit) {
+            return Kind.PAUSED.with(QueueFinding.Severity.WARNING, message + ", and the queue nears its limit");
+        }
+        return Kind.PAUSED.with(message);
     }
 
     private static void add(List<QueueFinding> findings, Kind kind, @Nullable String message) {

@@ -1,7 +1,8 @@
 package dev.mqttdq.queues;
 
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.lifecycle.UnitState;
+import dev.mqttdq.lifecycle.StoredCounters;
+import dev.mqttdq.lifecycle.StoredPause;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.dispatch.DispatchCheckpoint;
 import dev.mqttdq.queues.registry.QueueDefinition;
@@ -77,8 +78,12 @@ final class QueueStores {
         return new DispatchCheckpoint(engine.catalog(), key(id, SENT), priority);
     }
 
-    UnitState state(String id, QueueCounters counters) {
-        return UnitState.of(engine.catalog(), directory(id), counters);
+    StoredPause pause(String id) {
+        return new StoredPause(engine.catalog(), engine.queuePauseKey(id));
+    }
+
+    StoredCounters counters(String id, QueueCounters counters) {
+        return new StoredCounters(engine.catalog(), directory(id), counters);
     }
 
     LogId directory(String id) {
@@ -115,6 +120,7 @@ final class QueueStores {
 
         engine.logs().delete(directory(id));
         engine.catalog().delete(key(id, SENT));
+        engine.catalog().delete(engine.queuePauseKey(id));
         removeTombstone(id);
     }
 

@@ -9,6 +9,7 @@ public enum WarningKind implements Labelled {
     TASK_FAILED(Effect.DEGRADED, Lifetime.CONDITION, LogPolicy.NONE),
     MULTIPLE_RECEIVERS(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.NONE),
     PUBLISH_RATE_TOO_LOW(Effect.DEGRADED, Lifetime.CONDITION, LogPolicy.HOURLY),
+    PAUSED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
 
     // The source of a bridge or queue
     CLIENT_ID_CONFLICT(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),

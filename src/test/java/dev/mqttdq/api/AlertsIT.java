@@ -167,7 +167,6 @@ class AlertsIT {
                 "MqttDqBridgeDisconnected old",
                 "MqttDqBridgeError old",
                 "MqttDqBridgePartial given-up",
-                "MqttDqBridgePartial paused",
                 "MqttDqBridgePartial refused",
                 "MqttDqConfigRejected",
                 "MqttDqDeadLetters given-up",

@@ -35,6 +35,7 @@ import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueuePage;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.testkit.Javadoc;
@@ -96,6 +97,7 @@ class ApiDocumentsTest {
             Map.entry(ClientList.Client.class, "Client"),
             Map.entry(FailedNode.class, "FailedNode"),
             Map.entry(BatchStats.class, "BatchStats"),
+            Map.entry(Pause.class, "Pause"),
             Map.entry(Warning.class, "SourceWarning"),
             Map.entry(BridgeSnapshot.Losing.class, "Losing"),
             Map.entry(ListenerView.class, "Listener"),

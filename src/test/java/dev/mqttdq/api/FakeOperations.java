@@ -10,6 +10,7 @@ import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionQueue;
@@ -63,7 +64,7 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     }
 
     @Override
-    public void pause(String bridge) {
+    public void pause(String bridge, Pause pause) {
         call("pause", bridge, isConfigured(bridge));
     }
 

@@ -19,6 +19,7 @@ import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueFinding;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.GroupQuery;
 import dev.mqttdq.store.PartitionQueue;
@@ -47,7 +48,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
             new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0);
 
     private final Map<String, QueueStats> stats = new HashMap<>();
-    private final Map<String, Boolean> pausedByName = new HashMap<>();
+    private final Map<String, Pause> pausedByName = new HashMap<>();
     private final Path directory;
     private QueueRegistry registry;
     private int generation;
@@ -89,7 +90,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public synchronized void pause(String name, boolean paused) {
+    public synchronized void pause(String name, @Nullable Pause paused) {
         contents(name);
         pausedByName.put(name, paused);
     }
@@ -256,7 +257,7 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
         return new QueueView(
                 definition,
                 stats.getOrDefault(definition.name(), NOTHING),
-                pausedByName.getOrDefault(definition.name(), false),
+                pausedByName.get(definition.name()),
                 List.of());
     }
 

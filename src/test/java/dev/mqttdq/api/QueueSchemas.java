@@ -18,7 +18,7 @@ final class QueueSchemas {
 
     /** The fields of a queue's response that are no settings, and are described by hand. */
     private static final List<String> STATUS =
-            List.of("declared", "former_names", "node", "stats", "free_bytes", "warnings", "paused", "losses");
+            List.of("declared", "former_names", "node", "stats", "free_bytes", "warnings", "paused", "pause", "losses");
 
     private QueueSchemas() {}
 

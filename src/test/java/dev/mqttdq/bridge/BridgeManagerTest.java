@@ -18,6 +18,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionId;
@@ -435,7 +436,7 @@ class BridgeManagerTest {
         manager(bridge("a"));
         manager.start();
         awaitRunning("a");
-        manager.pause("a");
+        manager.pause("a", Pause.UNATTRIBUTED);
 
         reconfigure(bridge("b", "renamed_from = a"));
 

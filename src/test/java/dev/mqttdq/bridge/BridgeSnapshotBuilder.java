@@ -12,6 +12,7 @@ import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.store.DropReason;
 import java.time.Duration;
@@ -229,12 +230,13 @@ public final class BridgeSnapshotBuilder {
     }
 
     private BridgeSnapshot snapshot() {
-        return new BridgeSnapshot(
+        BridgeSnapshot snapshot = new BridgeSnapshot(
                 name,
                 source,
                 remote,
                 enabled,
-                paused,
+                false,
+                null,
                 new MessageCounts(
                         counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0, 0, 0, 0),
                 buffers,
@@ -250,5 +252,6 @@ public final class BridgeSnapshotBuilder {
                 LinkReport.NONE,
                 null,
                 null);
+        return paused ? snapshot.with(new Pause(Instant.parse("2026-01-15T09:00:00Z"), "ann")) : snapshot;
     }
 }

@@ -182,6 +182,7 @@ class DeadlineIT {
         publishAndOutwait("old-at-broker");
         WholeFile.write(clockOffset, "-15");
         service = site.start().awaitReady();
+        service.status().operate("commands", "resume");
 
         assertThatNoOldCommandRan();
     }

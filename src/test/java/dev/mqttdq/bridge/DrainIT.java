@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.lifecycle.DrainReport.State;
 import dev.mqttdq.lifecycle.ScaleDown;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.testkit.BridgeStats;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
@@ -201,7 +202,7 @@ class DrainIT {
         void aPausedBridgeDoesNotDrainUntilItIsResumed() {
             try (Publisher publisher = Publisher.to(local);
                     Subscriber subscriber = Subscriber.to(remote, "drain/#")) {
-                service.bean(BridgeOperations.class).pause("b");
+                service.bean(BridgeOperations.class).pause("b", Pause.UNATTRIBUTED);
                 publisher.publishEach(5, 1, TOPICS);
                 service.status().await("b", stats -> stats.enqueue() == 50);
 

@@ -7,6 +7,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.disk.log.DiskLogStore;
 import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.testkit.BridgeStats;
@@ -247,13 +248,14 @@ class ReconfigurationIT {
         start(bridge("a", "a/${topic}", ""));
         try (Subscriber atRemote = Subscriber.to(remote, "a/#")) {
             int connections = awaitConnected();
-            service.bean(BridgeOperations.class).pause("a");
+            service.bean(BridgeOperations.class).pause("a", Pause.UNATTRIBUTED);
 
             publisher.publishEach(10, 1, TOPICS);
             service.status().await("a", stats -> stats.queued() == 60);
             service.reconfigure(config(bridge("a", "a/${topic}", "keepalive_s = 30")));
             service.status()
-                    .await("a", stats -> stats.queued() == 60 && stats.status().equals("partial"));
+                    .await("a", stats -> stats.queued() == 60 && stats.status().equals("ok"));
+            assertThat(service.bean(BridgeOperations.class).bridges()).allMatch(bridge -> bridge.pause() != null);
             assertThat(atRemote.log().size()).isZero();
 
             service.bean(BridgeOperations.class).resume("a");

@@ -128,6 +128,25 @@ class DeviceSupportIT {
 
     @Test
     void theStatusOfEachInstanceListsACriticalQueueFirst() {
+        QueueNode first = nodes.get(0);
+        first.queues().createRegular("waiting", "w/#", """
+                "source": "listener", "when_full": "wait", "limits": {"max_message_count": 1}""");
+        try {
+            cli(first, 0, "messages", "send", "waiting", "w/1", "job");
+            await().untilAsserted(() -> assertThat(nodes).allSatisfy(node -> {
+                StatusResponse status = Responses.read(node.process().json("/status"), StatusResponse.class);
+                assertThat(status.status()).isEqualTo("ok");
+                assertThat(status.queueProblems())
+                        .extracting(problem -> problem.queue() + " " + problem.severity())
+                        .startsWith("waiting critical");
+            }));
+        } finally {
+            first.queues().delete("waiting");
+        }
+    }
+
+    @Test
+    void aPausedQueueExplainsAWaitingGroupAtEachInstanceButIsNoProblem() {
         nodes.get(0).queues().send("POST", "/queue/history/pause", "");
         try {
             await().untilAsserted(() -> assertThat(nodes).allSatisfy(node -> {
@@ -135,8 +154,8 @@ class DeviceSupportIT {
                 StatusResponse status = Responses.read(node.process().json("/status"), StatusResponse.class);
                 assertThat(status.status()).isEqualTo("ok");
                 assertThat(status.queueProblems())
-                        .startsWith(new QueueProblem(
-                                "history", "critical", "paused: messages are stored but not delivered"));
+                        .extracting(QueueProblem::queue)
+                        .doesNotContain("history");
             }));
         } finally {
             nodes.get(0).queues().send("POST", "/queue/history/resume", "");

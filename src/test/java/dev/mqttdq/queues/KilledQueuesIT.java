@@ -161,6 +161,7 @@ class KilledQueuesIT {
 
     @Test
     void prioritiesDelaysAndDeadLettersSurviveAKill() {
+        node.queues().send("POST", "/queue/chosen/resume", "");
         try (WireClient client = node.client("chosen")) {
             MqttPublishMessage seen = client.nextPublish();
             assertThat(userProperties(seen)).contains("mqtt-dq-deliveries=2");

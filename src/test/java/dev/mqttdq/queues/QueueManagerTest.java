@@ -20,6 +20,7 @@ import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.registry.QueueRegistry;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.disk.DiskEngine;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import dev.mqttdq.store.disk.log.DiskLogStore;
@@ -124,7 +125,7 @@ class QueueManagerTest {
         CompletableFuture<Void> busy = new CompletableFuture<>();
         queue.withDispatcher(dispatcher -> busy.join());
         try {
-            manager.pause("jobs", true);
+            manager.pause("jobs", Pause.UNATTRIBUTED);
             long now = System.currentTimeMillis();
             for (String topic : List.of("first", "second", "third")) {
                 queue.send(new ApplicationMessage(
@@ -134,7 +135,7 @@ class QueueManagerTest {
         } finally {
             busy.complete(null);
         }
-        manager.pause("jobs", false);
+        manager.pause("jobs", null);
 
         await().until(() -> worker.topics().size() == 2);
         assertThat(worker.topics()).containsExactly("second", "third");

@@ -238,7 +238,7 @@ class ReplayIT {
             publisher.publish("state/a", 1);
             awaitKept("state", 1);
             service.status().operate("state", "pause");
-            service.status().await("state", stats -> stats.status().equals("partial"));
+            await().until(() -> service.bridge("state").path("paused").asBoolean());
             publisher.publishEach(2, 1, "state/a", "state/deleted");
             service.status().await("state", stats -> stats.enqueue() == 5);
             await().until(() -> ServiceProcess.parse(send("DELETE", "/bridges/state/messages?topic=state/deleted"))

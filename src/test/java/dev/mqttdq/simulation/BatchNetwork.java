@@ -6,6 +6,7 @@ import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.disk.log.SimulatedDisk;
 import dev.mqttdq.store.engine.Engine;
 import java.io.IOException;
@@ -120,7 +121,7 @@ final class BatchNetwork implements AutoCloseable {
         }
 
         void pause() {
-            bridges.operations().pause(name);
+            bridges.operations().pause(name, Pause.UNATTRIBUTED);
         }
 
         void resume() {

@@ -11,7 +11,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
 
@@ -26,8 +28,11 @@ final class Host {
     private final Map<Integer, Link> links = new TreeMap<>();
     /** Actions that block in production. They run one at a time, outside any loop. */
     private final Deque<Runnable> actions = new ArrayDeque<>();
-    /** A pause lasts until the process ends. */
+    /** A pause lasts until it is resumed, also through restarts and edits. */
     private final Map<String, Long> pausedSince = new TreeMap<>();
+
+    /** The routes whose resume has not succeeded yet, so that the next process gets the request too. */
+    private final Set<String> resuming = new TreeSet<>();
 
     private SimulatedService service;
     private long storageHangsUntil;
@@ -102,7 +107,6 @@ final class Host {
         world.ledger.processStarted(name, () -> started.ownership.mayPublish() || anyHang.getAsBoolean());
         down = false;
         bootDue = false;
-        pausedSince.clear();
 
         actions.clear();
         actions.add(() -> {
@@ -113,6 +117,7 @@ final class Host {
                 kill();
             }
         });
+        List.copyOf(resuming).forEach(this::resume);
     }
 
     boolean hasRestartedWithin(Duration time) {
@@ -214,7 +219,6 @@ final class Host {
     /** Also for a bridge or queue that is renamed, removed or disabled, which may leave a session to end. */
     void reloadRoutes() {
         routesChanged = true;
-        pausedSince.clear();
         reload();
     }
 
@@ -237,7 +241,8 @@ final class Host {
 
     void pause(String route) {
         actions.add(() -> {
-            if (service.pause(route, true)) {
+            // On a full disk, a power failure can undo the pause.
+            if (service.pause(route, true) && !world.ledger.isStorageImpaired(name)) {
                 pausedSince.putIfAbsent(route, world.scheduler.nanoTime());
             }
         });
@@ -245,9 +250,13 @@ final class Host {
 
     /** Retries, because a pause outlasts the time in which a bridge is disabled. */
     void resume(String route) {
+        resuming.add(route);
+        pausedSince.remove(route);
         actions.add(() -> {
             pausedSince.remove(route);
-            if (!service.pause(route, false)) {
+            if (service.pause(route, false)) {
+                resuming.remove(route);
+            } else {
                 world.scheduler.after(Duration.ofSeconds(5), () -> resume(route));
             }
         });

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.status.Pause;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -92,13 +93,13 @@ class RetryNowScenariosTest {
     @Test
     void aRetryLeavesTheBridgePaused() throws IOException {
         beginOutage(UP);
-        site.operations().pause("b");
+        site.operations().pause("b", Pause.UNATTRIBUTED);
         site.uplink.setState(Link.State.UP);
 
         site.operations().retry("b");
         site.run(ofSeconds(2));
 
-        assertThat(site.bridge("b").statusReason()).startsWith("Paused");
+        assertThat(site.bridge("b").paused()).isTrue();
     }
 
     @ParameterizedTest

@@ -17,6 +17,7 @@ import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
@@ -213,7 +214,7 @@ final class ScriptedSite implements AutoCloseable {
 
     void pause(String bridge, boolean paused) {
         if (paused) {
-            bridges.operations().pause(bridge);
+            bridges.operations().pause(bridge, new Pause(scheduler.clock().instant(), "ann"));
         } else {
             bridges.operations().resume(bridge);
         }

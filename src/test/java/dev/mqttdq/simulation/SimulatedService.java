@@ -20,6 +20,7 @@ import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
@@ -70,6 +71,16 @@ final class SimulatedService implements ActiveConfiguration {
         }
 
         @Override
+        public String bridgePauseKey(String bridge) {
+            return disk.bridgePauseKey(bridge);
+        }
+
+        @Override
+        public String queuePauseKey(String queueId) {
+            return disk.queuePauseKey(queueId);
+        }
+
+        @Override
         public LogId outcomeLog(String queueId) {
             return disk.outcomeLog(queueId);
         }
@@ -77,7 +88,7 @@ final class SimulatedService implements ActiveConfiguration {
 
     /**
      * @param unit the object that has the counters
-     * @param ok whether it reports no problem
+     * @param ok whether it reports neither a problem nor a pause
      * @param unsettledDrops the part of the dropped messages that has left the log without a settlement
      */
     record Status(
@@ -237,19 +248,19 @@ final class SimulatedService implements ActiveConfiguration {
         }
     }
 
-    /** Returns false if the request has timed out, or if the route does not exist at the moment. */
+    /** Returns false if the request has timed out or was not stored, or if the route does not exist at the moment. */
     boolean pause(String route, boolean paused) {
         String name = world.scenario.nameOf(route);
         try {
             if (route.equals(Scenario.QUEUE)) {
-                queues.operations().pause(name, paused);
+                queues.operations().pause(name, paused ? Pause.UNATTRIBUTED : null);
             } else if (paused) {
-                bridges.operations().pause(name);
+                bridges.operations().pause(name, Pause.UNATTRIBUTED);
             } else {
                 bridges.operations().resume(name);
             }
             return true;
-        } catch (UnknownBridgeException e) {
+        } catch (UnknownBridgeException | StorageException e) {
             return false;
         } catch (IllegalStateException | QueueRefusedException e) {
             requireTimeout(e);
@@ -299,7 +310,7 @@ final class SimulatedService implements ActiveConfiguration {
                             name,
                             new Status(
                                     unit(Scenario.QUEUE),
-                                    queue.problem() == null,
+                                    queue.problemOrPause() == null,
                                     queue.localConnected(),
                                     queue.acked(),
                                     queue.dropped() + queue.expired() + queue.replaced(),
@@ -329,7 +340,7 @@ final class SimulatedService implements ActiveConfiguration {
         lossReports.check(unit(bridge.name()), bridge);
         return new Status(
                 unit(bridge.name()),
-                bridge.status() == BridgeStatus.OK,
+                bridge.status() == BridgeStatus.OK && !bridge.paused(),
                 bridge.local() == BridgeSnapshot.Local.SUBSCRIBED,
                 bridge.counts().publish(),
                 bridge.counts().drop(),

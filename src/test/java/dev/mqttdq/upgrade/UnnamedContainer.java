@@ -77,6 +77,8 @@ final class UnnamedContainer implements AutoCloseable {
         service.property("mqtt-dq.config-file", damaged.toString()).hostName("b81d44e09a6c");
         try (Subscriber subscriber = Subscriber.to(cloud, FIRST_ID + "/a/#");
                 ServiceProcess upgraded = service.start().awaitReady()) {
+            // Releases from 0.17.0 on have stored the pause.
+            upgraded.status().operate("up", "resume");
             subscriber.awaitDistinct(10);
             publishUntilQueuesHold(20, upgraded);
             assertThat(subscriber.awaitDistinct(20).duplicates()).isZero();

@@ -11,7 +11,10 @@ import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.engine.OrphanQueue;
+import java.security.Principal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -57,12 +60,12 @@ class BridgesEndpoint {
     }
 
     @WriteOperation
-    WebEndpointResponse<Void> operate(@Selector String bridge, Action action) {
+    WebEndpointResponse<Void> operate(@Selector String bridge, Action action, @Nullable Principal user) {
         RequestContextHolder.currentRequestAttributes()
                 .setAttribute(AuditLog.WHAT, action.name().toLowerCase(Locale.ROOT), RequestAttributes.SCOPE_REQUEST);
         try {
             switch (action) {
-                case PAUSE -> operations.pause(bridge);
+                case PAUSE -> operations.pause(bridge, Pause.of(user, Instant.now()));
                 case RESUME -> operations.resume(bridge);
             }
         } catch (UnknownBridgeException unknown) {

@@ -6,6 +6,9 @@ import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.status.Pause;
+import java.security.Principal;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -46,13 +49,13 @@ class QueuesEndpoint {
     }
 
     @WriteOperation
-    WebEndpointResponse<Void> operate(@Selector String queue, BridgesEndpoint.Action action) {
+    WebEndpointResponse<Void> operate(@Selector String queue, BridgesEndpoint.Action action, @Nullable Principal user) {
         if (queues.find(queue).isEmpty()) {
             return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
         }
         RequestContextHolder.currentRequestAttributes()
                 .setAttribute(AuditLog.WHAT, action.name().toLowerCase(Locale.ROOT), RequestAttributes.SCOPE_REQUEST);
-        queues.pause(queue, action == BridgesEndpoint.Action.PAUSE);
+        queues.pause(queue, action == BridgesEndpoint.Action.PAUSE ? Pause.of(user, Instant.now()) : null);
         return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
     }
 
@@ -63,7 +66,7 @@ class QueuesEndpoint {
         return PluginApi.object()
                 .put("name", queue.definition().name())
                 .put("declared", declared)
-                .put("paused", queue.paused())
+                .put("paused", queue.pause() != null)
                 .putPOJO(
                         "settings",
                         EffectiveConfiguration.queue(queue.definition().settings(), variables))

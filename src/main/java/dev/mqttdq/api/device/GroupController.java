@@ -121,7 +121,9 @@ class GroupController {
                 List.of(),
                 List.of(),
                 warnings,
-                queues.find(settings.name()).map(view -> view.stats().problem()).orElse(null),
+                queues.find(settings.name())
+                        .map(view -> view.stats().problemOrPause())
+                        .orElse(null),
                 group.device(settings),
                 null);
     }

@@ -150,6 +150,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_bridge_local_connected",
                     "1 while the bridge is subscribed at its source",
                     bridge -> flag(bridge.enabled() && bridge.localConnected())),
+            BRIDGE.series("mqtt_dq_bridge_paused", "1 while the bridge is paused", bridge -> flag(bridge.paused())),
             BRIDGE.series(
                     "mqtt_dq_bridge_source_is_remote",
                     "1 if the bridge subscribes at a remote",
@@ -354,6 +355,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_queue_outcome_problem",
                     "1 while outcome records are skipped, or cannot reach the outcome_queue",
                     queue -> flag(has(queue, QueueFinding.Kind.OUTCOMES))),
+            QUEUE.series(
+                    "mqtt_dq_queue_paused",
+                    "1 while the queue is paused",
+                    queue -> flag(has(queue, QueueFinding.Kind.PAUSED))),
             QUEUE.series(
                     "mqtt_dq_queue_degraded",
                     "1 while the status lists a problem of the queue: a critical finding or a warning",

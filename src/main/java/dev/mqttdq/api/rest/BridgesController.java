@@ -11,8 +11,11 @@ import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.lifecycle.History;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.engine.OrphanQueue;
 import jakarta.servlet.http.HttpServletRequest;
+import java.security.Principal;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -99,8 +102,8 @@ public class BridgesController {
     }
 
     @PostMapping("/bridges/{bridge}/pause")
-    ResponseEntity<Void> pause(@PathVariable String bridge) {
-        operations.pause(bridge);
+    ResponseEntity<Void> pause(@PathVariable String bridge, @Nullable Principal user) {
+        operations.pause(bridge, Pause.of(user, Instant.now()));
         return ResponseEntity.noContent().build();
     }
 

@@ -142,7 +142,7 @@ class DiagnosticsController {
     private static Map<String, Object> queue(QueueView queue, Configuration configuration) {
         Map<String, Object> tree = EffectiveConfiguration.queue(
                 queue.definition().settings(), queue.definition().declared() ? configuration.variables() : Map.of());
-        tree.put("paused", queue.paused());
+        tree.put("paused", queue.pause() != null);
         tree.put("stats", queue.stats());
         return tree;
     }

@@ -25,9 +25,12 @@ import dev.mqttdq.queues.registry.QueueRefusedException.Kind;
 import dev.mqttdq.response.ApiError;
 import dev.mqttdq.response.PageMeta;
 import dev.mqttdq.response.queue.QueueGroups;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.GroupQuery;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
+import java.security.Principal;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -241,15 +244,16 @@ class QueuesController {
     }
 
     @PostMapping(QUEUE + "/pause")
-    ResponseEntity<Void> pause(@PathVariable String name) {
-        queues.pause(name, true);
-        log.info("Queue {}: paused by an operator", name);
+    ResponseEntity<Void> pause(@PathVariable String name, @Nullable Principal user) {
+        Pause pause = Pause.of(user, Instant.now());
+        queues.pause(name, pause);
+        log.info("Queue {}: paused {}", name, pause.origin());
         return ResponseEntity.noContent().build();
     }
 
     @PostMapping(QUEUE + "/resume")
     ResponseEntity<Void> resume(@PathVariable String name) {
-        queues.pause(name, false);
+        queues.pause(name, null);
         log.info("Queue {}: resumed by an operator", name);
         return ResponseEntity.noContent().build();
     }
@@ -448,8 +452,9 @@ class QueuesController {
         if (routing.hasOwner(settings.name())) {
             tree.put("node", configuration.nodeName());
         }
-        if (queue.paused()) {
+        if (queue.pause() != null) {
             tree.put("paused", true);
+            tree.put("pause", queue.pause());
         }
         tree.put("stats", queue.stats());
         tree.put("free_bytes", freeBytes);

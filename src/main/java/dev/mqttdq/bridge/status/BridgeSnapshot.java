@@ -14,7 +14,9 @@ import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.lifecycle.History;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -41,6 +43,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param source The broker it is subscribed at: local, or the name of a remote
  * @param remote The broker it forwards to: the name of a remote, or local
  * @param paused Whether an operator stopped it from sending
+ * @param pause Since when and by whom it is paused. Absent unless it is
  * @param local the session at the source, in the worst state of any node
  * @param problem why messages are not received correctly, or why the bridge does not run; null if there is no problem
  * @param stalled whether there is a backlog and no message was acknowledged for {@link StatusRules#STALL_LIMIT}
@@ -67,6 +70,7 @@ import tools.jackson.databind.annotation.JsonNaming;
     "starting",
     "outlook",
     "paused",
+    "pause",
     "local_connected",
     "counts",
     "buffered",
@@ -88,6 +92,7 @@ public record BridgeSnapshot(
         @Nullable String remote,
         boolean enabled,
         boolean paused,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Pause pause,
         @JsonUnwrapped MessageCounts counts,
         List<BufferSnapshot> buffers,
         List<ConnectorSnapshot> connectors,
@@ -124,6 +129,7 @@ public record BridgeSnapshot(
                 remote == null ? other.remote : remote,
                 enabled || other.enabled,
                 paused || other.paused,
+                pause == null ? other.pause : pause,
                 counts.plus(other.counts),
                 sum(buffers, other.buffers, BufferSnapshot::index, BufferSnapshot::plus),
                 sum(connectors, other.connectors, ConnectorSnapshot::index, ConnectorSnapshot::plus),
@@ -245,6 +251,16 @@ public record BridgeSnapshot(
         return own;
     }
 
+    /** Marks it as paused, with a warning that leaves the status unchanged. */
+    public BridgeSnapshot with(Pause current) {
+        Warning warning = WarningKind.PAUSED.with(
+                "Paused " + current.origin() + "; messages collect on disk",
+                "Resume the bridge to deliver the backlog");
+        SourceReport report = new SourceReport(List.of(warning), 0, 0, 0).plus(sourceReport);
+        return Records.copy(
+                BridgeSnapshot.class, this, Map.of("paused", true, "pause", current, "sourceReport", report));
+    }
+
     BridgeSnapshot with(BacklogForecast next) {
         return Records.copy(BridgeSnapshot.class, this, Map.of("outlook", next));
     }
@@ -257,6 +273,7 @@ public record BridgeSnapshot(
                 null,
                 false,
                 false,
+                null,
                 MessageCounts.NONE,
                 List.of(),
                 List.of(),

@@ -72,8 +72,8 @@ enum Finding implements Labelled {
     PAUSED(
             BridgeStatus.PARTIAL,
             null,
-            "Paused by an operator; messages collect on disk",
-            "Resume the bridge to deliver the backlog"),
+            "Paused by an operator, and the backlog nears its limit",
+            "Resume the bridge, or raise queue.max_total_bytes (if it is auto, free disk space)"),
     MULTIPLE_RECEIVERS(BridgeStatus.PARTIAL, null, "More than one receiver confirms the batches", null),
     NO_RECEIPTS(
             BridgeStatus.PARTIAL,

@@ -10,6 +10,7 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.status.ConnectAdvice;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.PartitionSettings;
@@ -46,7 +47,7 @@ public final class StatusRules {
                     Finding.MOVE_PENDING, bridge -> bridge.local() == Local.SUBSCRIBING && pendingMove(bridge) != null),
             new Rule(Finding.SUBSCRIBING, bridge -> bridge.local() == Local.SUBSCRIBING),
             new Rule(Finding.LOOPING, bridge -> bridge.local() == Local.LOOPING),
-            new Rule(Finding.PAUSED, BridgeSnapshot::paused),
+            new Rule(Finding.PAUSED, bridge -> bridge.paused() && nearsLimit(bridge)),
             new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
             new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
@@ -175,29 +176,39 @@ public final class StatusRules {
         if (disconnects != null && finding.isDisconnect()) {
             return disconnects.advice();
         }
-        if (finding == Finding.OK
-                && bridge.link().bottleneck() == Bottleneck.WINDOW
-                && bridge.oldestAgeMs() > STALL_LIMIT.toMillis()) {
-            return "The in-flight window limits throughput: set max_inflight = auto";
-        }
-        if (finding == Finding.OK
-                && bridge.link().bottleneck() == Bottleneck.RECEIVE_MAXIMUM
-                && bridge.oldestAgeMs() > NOTICEABLE_DELAY.toMillis()) {
-            return "The remote's in-flight limit (Receive Maximum) limits throughput: raise it at the remote"
-                    + " (in EMQX mqtt.max_inflight; for over 100 QoS 2 messages also mqtt.max_awaiting_rel, with"
-                    + " profile_limits.max_inflight_qos2 here), raise pool_size and buffer_pool_size, or set batch.topic";
-        }
-        if (finding == Finding.OK && bridge.outlook().fullAt() != null) {
-            return "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes";
-        }
-        if (finding == Finding.OK && bridge.link().pace() > 0) {
-            return "The backlog is sent at " + bridge.link().pace()
-                    + " messages a second, to protect the remote's subscribers; max_publish_rate = 0 sends at full speed";
+        if (finding == Finding.OK) {
+            return bridge.paused() ? null : throughputAdvice(bridge);
         }
         if (losing || finding.advice == null) {
             return withSource(bridge.source(), finding.advice);
         }
         return withSource(bridge.source(), finding.advice + finding.reassurance());
+    }
+
+    private static @Nullable String throughputAdvice(BridgeSnapshot bridge) {
+        Bottleneck bottleneck = bridge.link().bottleneck();
+        if (bottleneck == Bottleneck.WINDOW && bridge.oldestAgeMs() > STALL_LIMIT.toMillis()) {
+            return "The in-flight window limits throughput: set max_inflight = auto";
+        }
+        if (bottleneck == Bottleneck.RECEIVE_MAXIMUM && bridge.oldestAgeMs() > NOTICEABLE_DELAY.toMillis()) {
+            return "The remote's in-flight limit (Receive Maximum) limits throughput: raise it at the remote (in mosquitto"
+                    + " max_inflight_messages; in EMQX mqtt.max_inflight, and for over 100 QoS 2 messages also"
+                    + " mqtt.max_awaiting_rel, with profile_limits.max_inflight_qos2 here), raise pool_size and"
+                    + " buffer_pool_size, or set batch.topic";
+        }
+        if (bridge.outlook().fullAt() != null) {
+            return "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes";
+        }
+        if (bridge.link().pace() > 0) {
+            return "The backlog is sent at " + bridge.link().pace()
+                    + " messages a second, to protect the remote's subscribers; max_publish_rate = 0 sends at full speed";
+        }
+        return null;
+    }
+
+    private static boolean nearsLimit(BridgeSnapshot bridge) {
+        return bridge.buffers().stream()
+                .anyMatch(buffer -> buffer.buffered() > 0 && Pause.nearsLimit(buffer.diskBytes(), buffer.limitBytes()));
     }
 
     /** Whether the status is not ok only because the bridge is starting. */

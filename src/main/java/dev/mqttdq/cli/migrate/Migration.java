@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -194,6 +195,8 @@ public final class Migration {
         Engine kafka = target.begin();
         copyDocuments(kafka.catalog());
         target.place(bridges.keySet(), queues.stream().map(QueueDefinition::id).toList());
+        bridges.keySet().forEach(bridge -> copyPause(engine -> engine.bridgePauseKey(bridge), kafka));
+        queues.forEach(queue -> copyPause(engine -> engine.queuePauseKey(queue.id()), kafka));
         PartitionQueues targets = new PartitionQueues(kafka.logs(), InstantSource.system(), nanoTime);
         long total = 0;
         for (Map.Entry<String, BridgeLogs.Layout> bridge : bridges.entrySet()) {
@@ -231,6 +234,12 @@ public final class Migration {
             }
         }
         return total;
+    }
+
+    private void copyPause(Function<Engine, String> key, Engine kafka) {
+        disk.catalog()
+                .read(key.apply(disk))
+                .ifPresent(pause -> kafka.catalog().write(key.apply(kafka), pause, Catalog.Durability.DURABLE));
     }
 
     private void copyDocuments(Catalog target) {

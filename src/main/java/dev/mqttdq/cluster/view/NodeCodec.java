@@ -9,6 +9,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.egress.ConnectorSnapshot;
+import dev.mqttdq.status.Pause;
 import java.time.Instant;
 import java.util.Locale;
 import tools.jackson.core.JacksonException;
@@ -51,6 +52,7 @@ public final class NodeCodec {
                     Losing.class, losing -> losing.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.SET)))
             .withConfigOverride(
                     BatchStats.class, batches -> batches.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.SET)))
+            .withConfigOverride(Pause.class, pause -> pause.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.SET)))
             .withConfigOverride(Instant.class, time -> time.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.SET)))
             .withConfigOverride(String.class, text -> text.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.SET)))
             .build();

@@ -31,7 +31,7 @@ public final class MessageQueueReader {
 
     /** Fields that accompany a queue in requests or responses, but are not its settings. */
     private static final List<String> BESIDE_QUEUE =
-            List.of(NAME, "declared", "node", "paused", "stats", "free_bytes", "warnings");
+            List.of(NAME, "declared", "node", "paused", "pause", "stats", "free_bytes", "warnings");
 
     /** Settings that keep their value when an update omits them. */
     private static final List<String> LASTING = List.of("topic_filter", "is_lastvalue", "renamed_from", "source");

@@ -26,7 +26,6 @@ public record QueueFinding(String kind, String severity, String message) {
         FULL(Severity.CRITICAL),
         STORAGE(Severity.CRITICAL),
         SOURCE(Severity.CRITICAL),
-        PAUSED(Severity.CRITICAL),
         SILENT_SUBSCRIPTIONS(Severity.WARNING),
         STALLED(Severity.WARNING),
         RETRYING(Severity.WARNING),
@@ -35,6 +34,7 @@ public record QueueFinding(String kind, String severity, String message) {
         CLIENT_REFUSED(Severity.WARNING),
         OUTCOMES(Severity.WARNING),
         DEAD_LETTERS(Severity.WARNING),
+        PAUSED(Severity.NOTICE),
         NO_CONSUMERS(Severity.NOTICE),
         RETENTION(Severity.NOTICE),
         // An absent device causes these two.

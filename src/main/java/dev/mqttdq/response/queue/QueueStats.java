@@ -64,6 +64,18 @@ public record QueueStats(
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));
     }
 
+    /** The problem, or else the pause, which is no problem but explains why nothing is delivered. */
+    public @Nullable String problemOrPause() {
+        if (problem != null) {
+            return problem;
+        }
+        return findings.stream()
+                .filter(finding -> finding.has(QueueFinding.Kind.PAUSED))
+                .map(QueueFinding::message)
+                .findFirst()
+                .orElse(null);
+    }
+
     public Optional<QueueProblem> asProblemOf(String queue) {
         QueueFinding.Severity severity =
                 hasCriticalProblem() ? QueueFinding.Severity.CRITICAL : QueueFinding.Severity.WARNING;

@@ -50,6 +50,11 @@ public interface Catalog {
     /** Does nothing if the key is missing. */
     void delete(String key);
 
+    /** Like {@link #delete}, but no power failure brings the document back. */
+    default void deleteDurably(String key) {
+        delete(key);
+    }
+
     /** Where an operator finds the document. */
     String locate(String key);
 

@@ -62,6 +62,16 @@ public final class DiskEngine implements Engine {
     }
 
     @Override
+    public String bridgePauseKey(String bridge) {
+        return "bridge." + bridge + ".paused";
+    }
+
+    @Override
+    public String queuePauseKey(String queueId) {
+        return "queue." + queueId + ".paused";
+    }
+
+    @Override
     public Catalog catalog() {
         return catalog;
     }

@@ -22,6 +22,11 @@ public interface Engine {
 
     Catalog catalog();
 
+    /** The key of the document in the catalog that exists while this bridge is paused. */
+    String bridgePauseKey(String bridge);
+
+    String queuePauseKey(String queueId);
+
     Ownership ownership();
 
     /** Why this instance cannot use the engine now; null if it can. */

@@ -299,6 +299,16 @@ public final class KafkaEngine implements Engine, AutoCloseable {
     }
 
     @Override
+    public String bridgePauseKey(String bridge) {
+        return KafkaBridgeLogs.root(bridge) + "/paused";
+    }
+
+    @Override
+    public String queuePauseKey(String queueId) {
+        return queueLog(queueId) + "/paused";
+    }
+
+    @Override
     public Catalog catalog() {
         return catalog;
     }

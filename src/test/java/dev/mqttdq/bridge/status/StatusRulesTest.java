@@ -59,6 +59,7 @@ class StatusRulesTest {
                     "cloud",
                     enabled,
                     paused,
+                    null,
                     MessageCounts.NONE,
                     IntStream.range(0, buffers.size())
                             .mapToObj(index -> new BufferSnapshot(
@@ -129,7 +130,6 @@ class StatusRulesTest {
             return BridgeStatus.ERROR;
         }
         boolean atBestPartial = bridge.local() != Local.SUBSCRIBED
-                || bridge.paused()
                 || bridge.stalled()
                 || bridge.store() == Store.DAMAGED
                 || !bridge.clusterComplete();

@@ -185,7 +185,8 @@ class ClusterViewTest {
         BridgeSnapshot merged = only(healthy("a").paused().build());
 
         assertThat(merged.paused()).isTrue();
-        assertThat(merged.status()).isEqualTo(BridgeStatus.PARTIAL);
+        assertThat(merged.pause().by()).isEqualTo("ann");
+        assertThat(merged.status()).isEqualTo(BridgeStatus.OK);
     }
 
     private static BridgeSnapshot waiting(long oldestAgeMillis, long sinceAcknowledgedMillis) {

@@ -130,6 +130,13 @@ public final class DiskCatalog implements Catalog {
     }
 
     @Override
+    public void deleteDurably(String key) {
+        delete(key);
+        Path file = root.resolve(key);
+        DiskErrors.run("cannot delete", file, () -> disk.syncParent(file));
+    }
+
+    @Override
     public String locate(String key) {
         return root.resolve(key).toString();
     }

@@ -12,47 +12,30 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Kept in a shared catalog, so that it continues at the next owner. */
-final class SharedUnitState implements UnitState {
-    private static final Logger log = LoggerFactory.getLogger(SharedUnitState.class);
+/**
+ * Keeps the counters of a bridge or queue in a shared catalog, so that they continue at the next owner. With any other
+ * catalog they stay in memory, and this class does nothing. Thread-safe.
+ */
+public final class StoredCounters {
+    private static final Logger log = LoggerFactory.getLogger(StoredCounters.class);
     private static final String PUBLISHED = "published";
     private static final String SET_ASIDE = "set_aside";
 
     private final Catalog catalog;
     private final QueueCounters counters;
-    private final String pausedKey;
     private final String countersKey;
     private long savedSettlements;
 
-    SharedUnitState(Catalog catalog, LogId unit, QueueCounters counters) {
+    public StoredCounters(Catalog catalog, LogId unit, QueueCounters counters) {
         this.catalog = catalog;
         this.counters = counters;
-        pausedKey = unit + "/paused";
         countersKey = unit + "/counters.json";
     }
 
-    @Override
-    public boolean isPaused() {
-        return catalog.read(pausedKey).isPresent();
-    }
-
-    @Override
-    public void pause(boolean pause) {
-        if (pause) {
-            catalog.write(pausedKey, new byte[0], Catalog.Durability.DURABLE);
-        } else {
-            catalog.delete(pausedKey);
-        }
-    }
-
-    /** The flag stays under the former name until the owner has taken over its queue. */
-    @Override
-    public void renamedFrom(UnitState former) {}
-
-    @Override
-    public synchronized void saveCounters() {
+    /** Saves the counters for the next owner. */
+    synchronized void save() {
         long settlements = counters.dequeue();
-        if (settlements != savedSettlements) {
+        if (catalog.isShared() && settlements != savedSettlements) {
             ObjectNode counts = JsonMapper.shared().createObjectNode().put(PUBLISHED, counters.publish());
             if (counters.setAside() > 0) {
                 counts.put(SET_ASIDE, counters.setAside());
@@ -74,8 +57,11 @@ final class SharedUnitState implements UnitState {
         }
     }
 
-    @Override
-    public synchronized void restoreCounters() {
+    /** Continues from the counters of the last owner. No partition may be open. */
+    synchronized void restore() {
+        if (!catalog.isShared()) {
+            return;
+        }
         JsonNode counts = JsonMapper.shared().readTree(catalog.read(countersKey).orElse(new byte[0]));
         counters.restart(
                 counts.path(PUBLISHED).asLong(0),
