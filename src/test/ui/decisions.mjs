@@ -51,7 +51,8 @@ const createBridge = (name, settings) => patch({bridges: {[name]: {source: 'list
 async function reset() {
   const {bridges} = await read(`${API}/bridges`);
   await patch({
-    bridges: Object.fromEntries(bridges.map(({name}) => [name, null])), fleet: null, notify: null, listener: {rules: [rule('before')]},
+    bridges: Object.fromEntries(bridges.map(({name}) => [name, null])), fleet: null, notify: null, local: null, traffic: null,
+    listener: {users: null, rules: [rule('before')]},
   });
   for (const {name} of (await read(`${ROOT}/queues`)).data) {
     await send('DELETE', `${ROOT}/queue/${name}`);
@@ -122,6 +123,21 @@ async function editAsText(change) {
     area.dispatchEvent(new Event('input'));
   }, JSON.stringify(tree, null, 2));
 }
+
+async function renameQueue(name, to) {
+  await open(`queues/${name}`);
+  await button('Rename …').click();
+  await dialog.getByRole('textbox').fill(to);
+  await button('Rename').click();
+}
+
+async function offerLatestVersion() {
+  await open('config/versions');
+  await page.locator('.versions li', {hasText: '1 change ago'}).first().getByRole('button', {name: 'Restore …'}).click();
+}
+
+/** A notice that stays has a button to dismiss it. */
+const lastingNotice = text => page.locator('.toast', {hasText: text}).getByRole('button', {name: 'Dismiss'}).waitFor();
 
 const scenarios = {
   async firstBridgeAsksBeforeItAdoptsABacklog(broker) {
@@ -391,10 +407,197 @@ const scenarios = {
 
   async aRestoreNamesItsTimeAndItsDifferences() {
     await createBridge('latest');
-    await open('config/versions');
-    await page.locator('.versions li', {hasText: '1 change ago'}).first().getByRole('button', {name: 'Restore …'}).click();
+    await offerLatestVersion();
     await page.getByRole('dialog', {name: /^Restore the configuration from before /}).locator('dt', {hasText: 'bridges.latest'}).first().waitFor();
     await picture('restore');
+  },
+
+  async aDateWithoutATimeAllowsNoDeletion() {
+    await createQueue('dated');
+    await fill(ofQueue('dated'), 3, 'dated/a');
+    await openMessages('queues/dated');
+    await button('Delete all …').waitFor();
+    await page.getByLabel('Arrived before').pressSequentially('01012020');
+    await button('Delete all …').waitFor({state: 'hidden'});
+    assert.equal(await page.getByRole('button', {name: /^Download/}).count(), 0);
+    await page.getByText('Complete or clear each date and time first.').waitFor();
+    await picture('incomplete');
+  },
+
+  async aDateWithoutATimeAllowsNoReplay() {
+    await createBridge('mqtt-dq', {remote: 'cloud', subscriber_wait_s: 0, queue: {keep_delivered: '1h'}});
+    await fill(ofBridge('mqtt-dq'), 1, 'mqtt-dq/a');
+    await open('bridges/mqtt-dq');
+    await page.getByRole('heading', {name: 'Replay'}).click();
+    await page.getByText('1 delivered message kept').waitFor();
+    await button('Preview').click();
+    await button('Delete copies …').waitFor();
+    await page.getByLabel('To', {exact: true}).pressSequentially('01012020');
+    await button('Delete copies …').waitFor({state: 'hidden'});
+  },
+
+  async aRestoreCoversTheWholeConfiguration() {
+    await patch({local: {username: 'site'}, traffic: {count_topics: true}});
+    await offerLatestVersion();
+    await dialog.locator('dt', {hasText: 'local.username'}).waitFor();
+    await dialog.locator('dt', {hasText: 'traffic.count_topics'}).waitFor();
+    await button('Restore').click();
+    await page.getByText(/is active again/).waitFor();
+    assert.equal((await read(`${API}/config/local`)).username ?? '', '');
+  },
+
+  async aConflictRestoresNoRevokedAccess() {
+    const withTopics = (...names) => ({listener: {rules: [{allow: true, topics: names.map(name => `$queue/${name}/#`)}]}});
+    await patch(withTopics('kept', 'revoked'));
+    await editAsText(tree => tree.listener.rules[0].topics.push('$queue/added/#'));
+    await patch(withTopics('kept'));
+    await button('Reload and keep my changes').click();
+    await page.getByRole('alert').filter({hasText: /not kept.*listener\.rules.*\$queue\/added/s}).waitFor();
+    await look('overruled');
+    assert.doesNotMatch(await page.getByLabel('The configuration as JSON').inputValue(), /revoked/);
+  },
+
+  async aConflictRestoresNoRemovedUser() {
+    await patch({listener: {users: {gone: '{noop}old', other: '{noop}other'}}});
+    await editAsText(tree => tree.listener.users.gone = '{noop}new');
+    await patch({listener: {users: {gone: null}}});
+    await button('Reload and keep my changes').click();
+    await page.getByRole('alert').filter({hasText: /not kept.*listener\.users\.gone/s}).waitFor();
+    assert.doesNotMatch(await page.getByLabel('The configuration as JSON').inputValue(), /gone/);
+  },
+
+  async anEditedRuleIsNotCalledDeleted() {
+    await editAsText(tree => tree.listener.rules[0].topics.push('$queue/added/#'));
+    await button('Review …').click();
+    await dialog.getByText('may now consume $queue/added/#').waitFor();
+    assert.doesNotMatch(await dialog.innerText(), /deleted/);
+  },
+
+  async aRenameToAFormerNameIsConfirmed() {
+    await createQueue('before');
+    await createQueue('other');
+    await send('POST', `${ROOT}/queue/before/rename?to=after`);
+    await renameQueue('other', 'before');
+    await page.getByRole('dialog', {name: 'Take over the subscribers of after?'}).waitFor();
+    await picture('takeover');
+    assert.deepEqual((await read(`${ROOT}/queue/after`)).former_names, ['before']);
+    await dialog.getByRole('button', {name: 'Rename'}).click();
+    await page.getByRole('heading', {name: 'before', exact: true}).waitFor();
+  },
+
+  async deletingARenamedQueueNamesItsUsers() {
+    await createOutcome('told');
+    await send('POST', `${ROOT}/queue/history/rename?to=past`);
+    await open('queues/past');
+    await page.locator('.head').getByRole('button', {name: 'Delete …'}).click();
+    await dialog.getByText('outcome_queue of told').waitFor();
+  },
+
+  async renamingAndDisablingHasOneReview() {
+    await createBridge('first');
+    await fill(ofBridge('first'), 4, 'first/a');
+    await editAsText(tree => tree.bridges = {second: {...tree.bridges.first, renamed_from: 'first', enable: false}});
+    await button('Review …').click();
+    await dialog.getByText('leaves its 4 queued messages').waitFor();
+    assert.doesNotMatch(await dialog.innerText(), /takes over|reconnect/i);
+    await picture('disabled');
+    await button('Save').click();
+    await page.getByText(/^Saved/).waitFor();
+    await editAsText(tree => delete tree.bridges.second.enable);
+    await button('Review …').click();
+    await dialog.getByText('recovers its orphaned queue first with 4 messages').waitFor();
+    await button('Save').click();
+    await until(async () => await backlog(ofBridge('second')) === 4);
+  },
+
+  async undoingADisableNamesTheBacklog() {
+    await setAside('undone', 9);
+    await offerLatestVersion();
+    await dialog.getByText(/holds 9 messages, which will not be sent/).waitFor();
+    await picture('undo');
+  },
+
+  async anOverriddenAddressIsFixed() {
+    const source = page.getByText('Fixed by the start option --mqtt-dq.local.server');
+    for (const [place, id] of [['', 'first-local_server'], ['config/local', 'local.server']]) {
+      await open(place);
+      await source.waitFor();
+      assert.ok(await field(id).isDisabled());
+    }
+    await picture('fixed');
+  },
+
+  async aSiteShowsItsMonthlyBytes() {
+    await createBridge('metered', {remote: 'cloud'});
+    for (const place of ['', 'bridges/metered']) {
+      await open(place);
+      await page.locator('.tile, .figures div').filter({hasText: /Link this month\s*[1-9].*last month/s}).waitFor();
+      await look(`month-${place.length}`);
+    }
+  },
+
+  async aDeletionOfNothingStaysOnScreen() {
+    await createQueue('late');
+    await fill(ofQueue('late'), 2, 'late/a');
+    await openMessages('queues/late');
+    await button('Delete all …').click();
+    await dialog.waitFor();
+    await fill(ofQueue('late'), 1, 'late/b');
+    await send('DELETE', `${ofQueue('late')}?topic=late/a`);
+    await dialog.getByRole('button', {name: 'Delete permanently'}).click();
+    await lastingNotice('0 deleted.');
+  },
+
+  async aQuestionAboutDrainedMessagesLeavesANotice() {
+    await createQueue('drained');
+    for (const [action, notice] of [['Download and remove …', 'Nothing was removed'], ['Delete all …', 'Nothing was changed']]) {
+      await fill(ofQueue('drained'), 2, 'drained/a');
+      await openMessages('queues/drained');
+      await button(action).click();
+      await button('Keep').or(button('Cancel')).click();
+      await button(action).click();
+      await dialog.waitFor();
+      assert.equal(await page.locator('.toast').count(), 0);
+      await send('DELETE', `${ofQueue('drained')}?topic=%23`);
+      await lastingNotice(notice);
+    }
+  },
+
+  async aTimeHasItsYear() {
+    await createBridge('aged');
+    await fill(ofBridge('aged'), 1, 'aged/a', 1, new Date('2021-06-15T12:00:00Z'));
+    await openMessages('bridges/aged');
+    await page.locator('.messages time', {hasText: 'Jun 2021'}).waitFor();
+    await picture('year');
+  },
+
+  async aRefusedRenameStaysOnItsQueue() {
+    await createQueue('named');
+    await renameQueue('named', '-invalid');
+    await page.getByRole('alert').waitFor();
+    await page.getByRole('heading', {name: 'named'}).waitFor();
+  },
+
+  async aBookmarkFollowsARename() {
+    await createQueue('marked');
+    await send('POST', `${ROOT}/queue/marked/rename?to=moved`);
+    await createBridge('newer', {renamed_from: 'older'});
+    for (const [place, name] of [['queues/marked', 'moved'], ['bridges/older', 'newer']]) {
+      await open(place);
+      await page.getByRole('heading', {name, exact: true}).waitFor();
+    }
+  },
+
+  async aPercentSignInTheAddressKeepsThePage() {
+    await open('queues/100%');
+    await page.getByText('Queue not found.').waitFor();
+  },
+
+  async aLocalBrokerThatIsDownCanBeEdited() {
+    await createBridge('cut', {source: 'local', remote: 'cloud'});
+    await open('first/cut');
+    await page.getByRole('link', {name: 'Edit local broker'}).click();
+    await page.getByRole('heading', {name: 'Local broker'}).waitFor();
   },
 };
 

@@ -10,17 +10,22 @@ import {Confirm} from './parts.js';
 
 /** @param {{deleted: number, inflight?: number, skipped?: number}} result */
 export function deletionResult({deleted, inflight, skipped}) {
-  return [
+  const text = [
     `${exact(deleted)} deleted.`,
+    deleted === 0 && !skipped && 'The selected messages have already left the queue.',
     inflight && `${exact(inflight)} in flight: the consumer may already have received that.`,
     skipped && `${exact(skipped)} in flight, and not deleted.`,
   ].filter(Boolean).join(' ');
+  return deleted === 0 || inflight || skipped ? {warning: text} : text;
 }
 
 /** @param {{resent: number, refused?: number, problem?: string}} result */
 export function resendResult({resent, refused, problem}) {
   return refused ? {warning: `${exact(resent)} resent. ${exact(refused)} stay dead letters: ${problem}.`} : `${exact(resent)} resent.`;
 }
+
+/** The notice for a question whose subject has left the page before the user has answered. @param {string} title */
+export const goneNotice = title => `Nothing was changed: the subject of "${title}" is no longer here.`;
 
 /**
  * A button that asks before it acts.
@@ -32,7 +37,7 @@ export function ConfirmButton({label, children, ...dialog}) {
   const [open, setOpen] = useState(false);
   return html`
     <button class="change" onClick=${() => setOpen(true)}>${label} …</button>
-    ${open && html`<${Confirm} open ...${dialog} onClose=${() => setOpen(false)}>${children}<//>`}`;
+    ${open && html`<${Confirm} open ...${dialog} gone=${goneNotice(dialog.title)} onClose=${() => setOpen(false)}>${children}<//>`}`;
 }
 
 /** @param {{client: {clientid: string, username?: string}, act: Act}} props */

@@ -115,10 +115,10 @@ export const messageGroups = (name, query) => call('GET', `${QUEUES}queue/${at(n
 export const messageGroup = (name, group) => call('GET', `${QUEUES}queue/${at(name)}/group?group=${at(group)}`);
 export const sendMessage = (name, message) => call('POST', messagesOf.queue(name), json(message));
 export const disconnect = (clientid, username) => call('DELETE', `${QUEUES}clients?${new URLSearchParams({clientid, username})}`);
-export const createQueue = queue => call('POST', `${QUEUES}queues`, json(queue));
+export const createQueue = (queue, takeOver = false) => call('POST', `${QUEUES}queues?take_over=${takeOver}`, json(queue));
 export const changeQueue = (name, queue) => call('PATCH', `${QUEUES}queue/${at(name)}`, json(queue));
 export const previewQueue = (name, queue) => call('PATCH', `${QUEUES}queue/${at(name)}?dry_run=true`, json(queue));
-export const renameQueue = (name, to) => call('POST', `${QUEUES}queue/${at(name)}/rename?to=${at(to)}`);
+export const renameQueue = (name, to, takeOver = false) => call('POST', `${QUEUES}queue/${at(name)}/rename?to=${at(to)}&take_over=${takeOver}`);
 export const pauseQueue = (name, paused) => call('POST', `${QUEUES}queue/${at(name)}/${paused ? 'pause' : 'resume'}`);
 export const deleteQueue = name => call('DELETE', `${QUEUES}queue/${at(name)}`);
 

@@ -28,9 +28,17 @@ const bridgeHistory = new History(ofBridge);
 const queueHistory = new History(ofQueue);
 const now = () => Date.now() / 1_000;
 
+function decoded(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 /** "#/bridges/x" → ["bridges", "x"]; the overview: []. */
 function useRoute() {
-  const read = () => location.hash.slice(1).split('?')[0].split('/').filter(part => part).map(decodeURIComponent);
+  const read = () => location.hash.slice(1).split('?')[0].split('/').filter(part => part).map(decoded);
   const [, setRoute] = useState(read);
   useEffect(() => {
     const change = () => {
@@ -69,6 +77,14 @@ async function overview() {
   return bridges.every((bridge, index) => bridge === found.bridges[index]) ? found : {...found, bridges};
 }
 
+function successorOf(page, name, queues, active) {
+  if (page === 'queues') {
+    return queues?.find(queue => queue.former_names?.includes(name))?.name;
+  }
+  const bridges = page === 'bridges' && name ? Object.entries(active?.bridges ?? {}) : [];
+  return bridges.find(([, bridge]) => bridge.renamed_from === name)?.[0];
+}
+
 function App() {
   const [asked, ...place] = useRoute();
   const {data, error, answered, refresh} = useLive(overview, found => bridgeHistory.add(now(), found.bridges), PERIOD);
@@ -102,6 +118,13 @@ function App() {
 
   useFocus(page, place.at(-1));
 
+  const successor = ready && successorOf(page, place[0], queues.data, active);
+  useEffect(() => {
+    if (successor) {
+      location.replace(`#/${[page, successor, ...place.slice(1)].map(encodeURIComponent).join('/')}`);
+    }
+  }, [successor]);
+
   useEffect(() => {
     document.body.classList.toggle('viewer', Boolean(data?.viewer));
   }, [data?.viewer]);
@@ -114,6 +137,8 @@ function App() {
     const timer = setTimeout(() => setMessage(shown => shown === message ? null : shown), 5_000);
     return () => clearTimeout(timer);
   }, [message]);
+
+  useEffect(() => addEventListener('notice', ({detail}) => setMessage({text: detail, stays: true})), []);
 
   const act = useCallback(async (operation, done) => {
     try {
@@ -166,7 +191,7 @@ function App() {
       </details>`}
     <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
       ${!ready && !error && html`<p class="loading">Loading …</p>`}
-      ${ready && (page === 'config'
+      ${ready && !successor && (page === 'config'
         ? html`<${Editor} place=${place} config=${config} bridges=${data.bridges} orphans=${data.orphans}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'

@@ -136,6 +136,8 @@ function Counters({bridge, direct, active}) {
       bridge.oldest_age_ms > 0 && bridge.sent_first > 0 && `${count(bridge.sent_first)} newer sent first`],
     direct ? ['Listener', bridge.local_connected ? 'open' : 'closed', !bridge.local_connected]
       : [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
+    ...Object.entries(bridge.link_bytes ?? {}).map(([remote, used]) =>
+      ['Link this month', bytes(used), false, `all bridges of ${remote}; ${bytes(bridge.link_bytes_last_month?.[remote] ?? 0)} last month`]),
   ];
   return html`
     <dl class="card figures">

@@ -30,7 +30,7 @@ export function download(place, selection) {
  */
 function removalResult(counted, {deleted, skipped = 0}) {
   const gone = Math.max(0, counted - deleted - skipped);
-  if (skipped + gone === 0) {
+  if (deleted > 0 && skipped + gone === 0) {
     return `${exact(deleted)} removed.`;
   }
   const warning = [
@@ -80,6 +80,7 @@ export function RemoveButton({place, selection, act}) {
     <button class="change" onClick=${start}>Download and remove …</button>
     ${saved && html`
       <${Confirm} open danger title=${`Remove ${some(saved.count, 'downloaded message')}?`} action="Remove" dismiss="Keep"
+                  gone="Nothing was removed: the downloaded messages have left the queue meanwhile. Importing the file can duplicate them."
                   onConfirm=${remove} onClose=${() => setSaved(null)}>
         <p>When the download has finished, choose its file. It becomes the only copy. Later messages stay here.</p>
         <p>Delivery continues unless you pause it. A message that is delivered meanwhile is also in the file.</p>

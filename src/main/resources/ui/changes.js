@@ -35,7 +35,7 @@ function locate(schema, path) {
 }
 
 /** @param {import('./access.js').Rule} rule */
-function inWords({allow, publish, username, clientid, topics}) {
+export function inWords({allow, publish, username, clientid, topics}) {
   const who = `${username ?? 'every user'}${clientid ? ` as ${clientid}` : ''}`;
   return `${who} ${allow ? 'may' : 'may not'} ${publish ? 'publish to' : 'consume'} ${[topics ?? []].flat().join(', ')}`;
 }

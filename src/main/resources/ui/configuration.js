@@ -5,7 +5,7 @@ import {LISTENER, LOCAL, SECTIONS, fieldsOf, isSame, itemWithoutDefaults, rebase
 /** How long somebody pauses before the service is asked what it thinks of the draft. */
 const PAUSE = 400;
 
-const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: null, conflict: null, readOnly: null, unfinished: null};
+const NOTHING = {schema: null, base: null, tree: null, problems: [], failure: null, conflict: null, readOnly: null, unfinished: null, overruled: []};
 
 /** The configuration in force without its defaults, and what is to be known to change it. */
 export async function read() {
@@ -13,14 +13,19 @@ export async function read() {
   const tree = withoutDefaults(shown, schema);
   return {
     local: itemWithoutDefaults(await api.localBroker(), LOCAL, fieldsOf(schema, LOCAL)), listener: shown.queues?.listener ?? {},
-    schema, tree, readOnly: shown.read_only ?? null, base: {tag, generation: shown.generation, source: shown.source, tree},
+    schema, tree, readOnly: shown.read_only ?? null, overridden: shown.overridden ?? {},
+    base: {tag, generation: shown.generation, source: shown.source, tree},
   };
 }
 
 const hasDraft = ({base, tree, unfinished}) => base !== null && (unfinished !== null || !isSame(tree, base.tree));
 
 /** Keeps a draft, and applies it to the newer configuration. */
-const keepingDraft = (before, fresh) => ({...fresh, tree: rebased(before.base.tree, before.tree, fresh.tree), unfinished: before.unfinished});
+function keepingDraft(before, fresh) {
+  const overruled = [];
+  const tree = rebased(before.base.tree, before.tree, fresh.tree, edit => overruled.push(edit));
+  return {...fresh, tree, overruled, unfinished: before.unfinished};
+}
 
 /** Takes the active configuration, unless that conflicts with a draft. A restart changes only the tag. */
 function following(before, fresh) {
@@ -123,7 +128,7 @@ export function useConfiguration(open, active) {
   return {
     ...state, changed, load, preview, save,
     edit: useCallback(next => setState(before => ({...before, tree: next})), []),
-    discard: useCallback(() => setState(before => ({...before, tree: before.base.tree, unfinished: null})), []),
+    discard: useCallback(() => setState(before => ({...before, tree: before.base.tree, unfinished: null, overruled: []})), []),
     rebase: useCallback(() => reread(keepingDraft), []),
     hold: useCallback(input => setState(before => ({...before, unfinished: input})), []),
   };

@@ -1,5 +1,6 @@
 // Actions on many messages, which affect only those that the user was asked about.
 import {html, useRef, useState} from './vendor/preact-htm.js';
+import {goneNotice} from './actions.js';
 import * as api from './api.js';
 import {Alert, Confirm} from './parts.js';
 
@@ -50,7 +51,8 @@ export function CountedButton({label, place, selection, title, onConfirm, childr
   return html`
     <button class="change" onClick=${open}>${label} …</button>
     ${asked?.selection && html`
-      <${Confirm} open title=${title(asked.count)} ...${dialog} onConfirm=${() => onConfirm(asked.selection)} onClose=${close}>
+      <${Confirm} open title=${title(asked.count)} ...${dialog} gone=${goneNotice(title(asked.count))}
+                  onConfirm=${() => onConfirm(asked.selection)} onClose=${close}>
         ${children}
         <p class="muted">Messages that arrive from now on are not affected.</p>
       <//>`}

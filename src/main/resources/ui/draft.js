@@ -106,28 +106,41 @@ export function submitted({local, listener, ...others}, saved) {
 
 export const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
 
-/** The edits that lead from `saved` to `draft`, applied to `newer`. If both changed a setting, the draft wins, unless it is a list. */
-export function rebased(saved, draft, newer) {
+/**
+ * The edits that lead from `saved` to `draft`, applied to `newer`. If both changed a setting, the draft wins. An edit of something
+ * that `newer` has removed, or of a list item that it has replaced, could restore revoked access, so it is passed to `overrule` instead.
+ */
+export function rebased(saved, draft, newer, overrule, path = []) {
   const isSection = value => value !== null && typeof value === 'object' && !Array.isArray(value);
-  if (isSame(saved, draft)) {
+  if (isSame(saved, draft) || isSame(draft, newer)) {
     return newer;
   }
   if (isSame(saved, newer)) {
     return draft;
   }
   if ([saved, draft, newer].some(Array.isArray)) {
-    return mergedList(...[saved, draft, newer].map(value => [value ?? []].flat()));
+    const [before, mine, theirs] = [saved, draft, newer].map(value => [value ?? []].flat());
+    if (before.some(item => indexIn(mine, item) < 0 && indexIn(theirs, item) < 0)) {
+      overrule({key: path.join('.'), items: mine.filter(item => indexIn(before, item) < 0)});
+      return newer;
+    }
+    return mergedList(before, mine, theirs);
+  }
+  if (newer === undefined) {
+    overrule({key: path.join('.'), items: []});
+    return newer;
   }
   if (![saved ?? {}, draft, newer].every(isSection)) {
     return draft;
   }
-  const merged = Object.keys({...newer, ...draft}).map(key => [key, rebased(saved?.[key], draft[key], newer[key])]);
+  const merged = Object.keys({...newer, ...draft}).map(key => [key, rebased(saved?.[key], draft[key], newer[key], overrule, [...path, key])]);
   return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
 }
 
+const indexIn = (list, item) => list.findIndex(other => isSame(item, other));
+
 /** The draft's items, without those that the other side has removed, and with those that it has added. */
 function mergedList(saved, draft, newer) {
-  const indexIn = (list, item) => list.findIndex(other => isSame(item, other));
   const result = draft.filter(item => indexIn(saved, item) < 0 || indexIn(newer, item) >= 0);
   const positions = items => items.map(item => indexIn(result, item)).filter(position => position >= 0);
   newer.forEach((item, index) => {

@@ -1,5 +1,5 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
-import {Changes} from './changes.js';
+import {Changes, inWords} from './changes.js';
 import {parse} from './configuration.js';
 import {keyOf, placeOf, withItem} from './draft.js';
 import {some} from './format.js';
@@ -48,10 +48,7 @@ export function Editor({place: [asked, name], config, bridges, orphans, done}) {
     title: 'Review changes', action: 'Save',
     danger: change.disabled.length > 0 || change.losses?.length > 0 || change.access_lost.length > 0 || change.notices.some(isRecovery),
     children: html`
-      <${Plan} change=${change} bridges=${bridges} source=${base.source}>
-        ${orphans.filter(orphan => enabledBy(change, bridges).includes(formerBridge(orphan))).map(orphan => html`
-          <${RecoveryOffer} key=${orphan.directory} orphan=${orphan} bridge=${tree.bridges[formerBridge(orphan)]}
-                            recover=${() => recover(formerBridge(orphan), orphan.bridge)} />`)}
+      <${Plan} change=${change} bridges=${bridges} orphans=${orphans} recover=${recover} source=${base.source}>
         <${Changes} schema=${config.schema} saved=${base.tree} draft=${tree} renamed=${change.renamed} />
       <//>`,
   });
@@ -77,7 +74,7 @@ export function Editor({place: [asked, name], config, bridges, orphans, done}) {
     <${Banners} config=${config} />
     ${section === TEXT
       ? html`<${TextForm} config=${config} broken=${broken} />`
-      : section === VERSIONS ? html`<${Versions} config=${config} bridges=${bridges} plan=${Plan} done=${done} />`
+      : section === VERSIONS ? html`<${Versions} config=${config} bridges=${bridges} orphans=${orphans} plan=${Plan} done=${done} />`
       : html`<${Forms} section=${section} name=${name} config=${config} />`}
     ${!readOnly && html`
       <div class="card savebar">
@@ -107,7 +104,7 @@ function Head({base, section, broken}) {
     </div>`;
 }
 
-function Banners({config: {readOnly, conflict, failure, problems, changed, load, rebase}}) {
+function Banners({config: {readOnly, conflict, overruled, failure, problems, changed, load, rebase}}) {
   return html`
     ${readOnly && html`
       <div class="banner warn" role="status"><strong>Read-only.</strong> <span>${readOnly}</span></div>`}
@@ -116,6 +113,15 @@ function Banners({config: {readOnly, conflict, failure, problems, changed, load,
         <strong>The configuration was changed elsewhere.</strong> <span>${conflict}</span>
         ${changed && html`<button onClick=${rebase}>Reload and keep my changes</button>`}
         <button onClick=${load}>${changed ? 'Reload and discard my changes' : 'Reload'}</button>
+      <//>`}
+    ${overruled.length > 0 && html`
+      <${Alert}>
+        <strong>Some of your changes were not kept.</strong>
+        <span>Someone else has changed or removed the same entry. Check the active value, and repeat your change if you still want it.</span>
+        <ul>
+          ${overruled.map(({key, items}) => html`
+            <li key=${key}><code>${key}</code>${items.length > 0 && `, where you had: ${items.map(item => item.topics ? inWords(item) : item).join('; ')}`}</li>`)}
+        </ul>
       <//>`}
     ${failure && html`<${Alert}><strong>Request failed.</strong> <span>${failure}</span><//>`}
     ${problems.length > 0 && html`
@@ -158,15 +164,16 @@ function enabledBy(change, bridges) {
   return [...change.added, ...change.rebuilt].filter(name => bridges.some(one => one.name === name && one.config_state === 'disabled'));
 }
 
-function RecoveryOffer({orphan, bridge, recover}) {
+function RecoveryOffer({orphan, recover}) {
   const contents = useContents(orphan) ?? 'messages';
-  return bridge?.renamed_from === orphan.bridge
-    ? html`<p>${formerBridge(orphan)} recovers <b>${contents}</b> from ${orphan.bridge}.</p>`
-    : html`<p>${orphan.bridge} holds <b>${contents}</b>, which will not be sent. <button type="button" onClick=${recover}>Recover them</button></p>`;
+  return html`
+    <p class="problem">${orphan.bridge} holds <b>${contents}</b>, which will not be sent.${' '}
+      ${recover ? html`<button type="button" onClick=${() => recover(formerBridge(orphan), orphan.bridge)}>Recover them</button>`
+        : 'To send them, choose Recover under Orphaned queues on the overview afterwards.'}</p>`;
 }
 
 /** What the service would do, for those who decide. */
-function Plan({change, bridges, source, children}) {
+function Plan({change, bridges, orphans, recover, source, children}) {
   const disabled = change.disabled.map(name => {
     const bridge = bridges.find(one => one.name === name);
     return `${name} (${some(bridge ? waiting(bridge) : 0, 'message')})`;
@@ -176,6 +183,9 @@ function Plan({change, bridges, source, children}) {
   const reconnects = losses.length > 0 ? 'reconnects' : 'reconnects and keeps its backlog';
   const without = (bridges, names) => bridges.filter(name => !names.includes(name));
   const enabled = enabledBy(change, bridges);
+  const isRecovered = orphan => change.notices.some(notice => notice.includes(` recovers its orphaned queue ${orphan.bridge} `));
+  const started = [...enabled, ...change.added];
+  const leftBehind = orphans.filter(orphan => started.includes(formerBridge(orphan)) && !started.includes(orphan.bridge) && !isRecovered(orphan));
   const steps = [
     ['Add', without(change.added, [...Object.keys(change.renamed), ...enabled]), 'new'],
     ['Enable', enabled, 'it starts empty, unless it recovers an orphaned queue'],
@@ -202,6 +212,7 @@ function Plan({change, bridges, source, children}) {
       ${steps.length + change.access_lost.length + change.access_gained.length === 0 && html`<li>No bridge is affected.</li>`}
       ${without(change.notices, losses).map(notice => html`<li key=${notice} class=${isRecovery(notice) ? 'bad' : ''}>${notice}</li>`)}
     </ul>
+    ${leftBehind.map(orphan => html`<${RecoveryOffer} key=${orphan.directory} orphan=${orphan} recover=${recover} />`)}
     ${children}
     <p>${source} will be updated. YAML files lose their comments. The last ten versions are kept.</p>`;
 }

@@ -6,7 +6,7 @@ import {LISTENER, LOCAL, problemsOf, withItem} from './draft.js';
 import {FirstHop} from './firsthop.js';
 import {useFocusOnRefusal} from './focus.js';
 import {isRecovery} from './orphans.js';
-import {Alert} from './parts.js';
+import {Alert, Fixed} from './parts.js';
 import {ConfirmPlan} from './plan.js';
 import {Steps, topicFor, useTrial} from './trial.js';
 import {Trouble} from './troubles.js';
@@ -20,6 +20,9 @@ const START = {
 };
 
 const OUTCOMES = {verified: 'The message has arrived', acknowledged_not_verified: 'Acknowledged, not verified', failed: 'Verification failed'};
+
+const SOURCES = {[LOCAL]: 'local broker', [LISTENER]: 'listener'};
+const addressOfBroker = name => name in SOURCES ? `#/config/${name}` : `#/config/remotes/${name}`;
 
 const SOURCE = [
   ['local_server', 'Local address', 'Defaults to localhost:1883'],
@@ -48,6 +51,11 @@ async function withDevice(listener, values) {
     rules: [...listener.rules ?? [], {allow: true, publish: true, topics: [ownTopics(values.filter_topic)]}],
   };
 }
+
+const SETTINGS = {
+  local_server: 'local.server', local_username: 'local.username', local_password: 'local.password',
+  device_address: 'listener.address', device_certfile: 'listener.ssl.certfile', device_keyfile: 'listener.ssl.keyfile',
+};
 
 const NAME = {required: true, pattern: '[A-Za-z0-9_\\-]+'};
 
@@ -133,7 +141,9 @@ export function FirstRun() {
     read().then(found => {
       const {address, rules = []} = found.listener;
       // A listener that is in use keeps its interfaces.
-      show(typed ?? JSON.parse(sessionStorage.getItem(DRAFT)) ?? {...begun(found), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)});
+      const start = {...begun(found), device_address: address ?? (rules.length > 0 ? '0.0.0.0' : START.device_address)};
+      const fixed = Object.keys(SETTINGS).filter(key => SETTINGS[key] in found.overridden).map(key => [key, start[key]]);
+      show({...typed ?? JSON.parse(sessionStorage.getItem(DRAFT)) ?? start, ...Object.fromEntries(fixed)});
       setConfig(found);
     }, setRefusal);
   }, []);
@@ -192,8 +202,11 @@ export function FirstRun() {
   const problems = new Map([
     ...problemsOf(refusal?.problems ?? [], 'remotes', values.remote), ...problemsOf(refusal?.problems ?? [], 'bridges', values.bridge),
     ...[...problemsOf(refusal?.problems ?? [], LOCAL)].map(([key, problem]) => [`local_${key}`, problem])]);
+  const overrideOf = key => config.overridden[SETTINGS[key] ?? `remotes.${values.remote}.${key}`]
+    ?? config.overridden[`bridges.${values.bridge}.${key}`];
   const fields = list => list.map(([key, label, hint, attributes]) => html`
     <${Input} key=${key} id=${`first-${key}`} label=${label} hint=${hint} attributes=${attributes} value=${values[key]} problem=${problems.get(key)}
+              override=${overrideOf(key)}
               onInput=${event => setValues({...values, [key]: event.target.value})} />`);
   return html`
     <form ref=${form} class="first" onSubmit=${save}>
@@ -249,13 +262,13 @@ export function FirstRun() {
     ${plan && html`<${ConfirmPlan} plan=${plan} preview=${() => submit(api.preview)} save=${create} describe=${describe} onClose=${() => setPlan(null)} />`}`;
 }
 
-function Input({id, label, hint, attributes, value, problem, onInput}) {
+function Input({id, label, hint, attributes, value, problem, override, onInput}) {
   return html`
     <div class=${`field ${problem ? 'bad' : ''}`}>
       <label for=${id}>${label}</label>
       <input type="text" autocomplete="off" autocapitalize="off" spellcheck=${false} ...${attributes} id=${id} value=${value}
-             aria-invalid=${Boolean(problem)} aria-describedby=${`${id}-hint`} onInput=${onInput} />
-      <p class="hint" id=${`${id}-hint`}>${problem && html`<strong class="problem">${problem}</strong>`}${hint}</p>
+             disabled=${Boolean(override)} aria-invalid=${Boolean(problem)} aria-describedby=${`${id}-hint`} onInput=${onInput} />
+      <p class="hint" id=${`${id}-hint`}>${problem && html`<strong class="problem">${problem}</strong>`}${override ? html`<${Fixed} by=${override} />` : hint}</p>
     </div>`;
 }
 
@@ -305,7 +318,9 @@ export function FirstMessage({name, bridge}) {
       <${Steps} result=${result} brief />
       ${result?.reason && html`<p class="reason partial" role="status">${result.reason}</p>`}
       <div class="actions">
-        ${concern && html`<a class="button" href=${`#/config/remotes/${bridge.remote}`}>Edit remote</a>`}
+        ${concern && !bridge.local_connected && html`
+          <a class="button" href=${addressOfBroker(bridge.source ?? LOCAL)}>Edit ${SOURCES[bridge.source ?? LOCAL] ?? 'source'}</a>`}
+        ${concern && (bridge.local_connected || concern.reconnecting) && html`<a class="button" href=${addressOfBroker(bridge.remote)}>Edit remote</a>`}
         ${result && html`<button disabled=${result.running} onClick=${run}>Send another</button>`}
         <a class="button primary" href=${`#/bridges/${name}`}>Go to ${name}</a>
       </div>

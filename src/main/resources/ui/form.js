@@ -1,9 +1,10 @@
 import {html, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
-import {LOCAL, MASK, defaultOf, valueOf, withValue} from './draft.js';
+import {LOCAL, MASK, SECTIONS, defaultOf, valueOf, withValue} from './draft.js';
 import {arrange} from './groups.js';
+import {Fixed} from './parts.js';
 
 /** Everything that can be set on one bridge or remote, with what is wrong at its field. */
-export function ItemForm({section, name, item, before, fields, remotes, problems, readOnly, onChange, children}) {
+export function ItemForm({section, name, item, before, fields, remotes, problems, overridden, readOnly, onChange, children}) {
   const {main, groups} = arrange(section, fields);
   const path = section === LOCAL ? LOCAL : `${section}.${name}`;
   const form = members => html`
@@ -12,6 +13,7 @@ export function ItemForm({section, name, item, before, fields, remotes, problems
         <${Field} key=${`${path}.${field.key}`} id=${`${path}.${field.key}`} field=${field}
                   name=${name} value=${valueOf(item, field.key)} before=${valueOf(before, field.key)}
                   remotes=${remotes} problem=${problems.get(field.key)}
+                  override=${overridden[`${section in SECTIONS ? path : section}.${field.key}`]}
                   onChange=${value => onChange(withValue(item, field.key, value))} />`)}
     </div>`;
   return html`
@@ -38,9 +40,9 @@ function Group({title, set, invalid, readOnly, children}) {
     </details>`;
 }
 
-function Field({id, field: {key, label, help, spec, required}, name, value, before, remotes, problem, onChange}) {
+function Field({id, field: {key, label, help, spec, required}, name, value, before, remotes, problem, override, onChange}) {
   const described = {
-    id, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-hint`, 'aria-required': required,
+    id, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-hint`, 'aria-required': required, disabled: Boolean(override),
   };
   // Nothing stands for the default; what is required has none.
   const change = input => onChange(input === '' && !required ? undefined : input);
@@ -57,6 +59,7 @@ function Field({id, field: {key, label, help, spec, required}, name, value, befo
         : html`<${Text} ...${common} />`}
       <p class="hint" id=${`${id}-hint`}>
         ${problem && html`<strong class="problem">${problem}</strong>`}
+        ${override && html`<${Fixed} by=${override} />`}
         ${help ?? spec.description}
       </p>
     </div>`;

@@ -63,7 +63,7 @@ export function duration(millis) {
 /** A time of today as "06:15", any other with its day. */
 export function moment(when, seconds = false) {
   const time = new Date(when);
-  const day = time.toDateString() === new Date().toDateString() ? {} : {weekday: 'short', day: 'numeric', month: 'short'};
+  const day = time.toDateString() === new Date().toDateString() ? {} : {day: 'numeric', month: 'short', year: 'numeric'};
   return time.toLocaleString('en-GB', {...day, hour: '2-digit', minute: '2-digit', ...seconds && {second: '2-digit'}});
 }
 

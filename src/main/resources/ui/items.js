@@ -15,7 +15,7 @@ export const address = (section, name) => section in SINGLE ? `#/config/${sectio
 const titled = word => word[0].toUpperCase() + word.slice(1);
 
 /** All bridges and remotes, and the form of one. */
-export function Forms({section, name, config: {schema, base, tree, problems, readOnly, edit, unfinished, hold}}) {
+export function Forms({section, name, config: {schema, base, tree, problems, overridden, readOnly, edit, unfinished, hold}}) {
   const item = section in SINGLE ? tree[section] ?? base.tree[section] : tree[section]?.[name];
   const fields = useMemo(() => item && fieldsOf(schema, section), [schema, section, item === undefined]);
   return html`
@@ -30,15 +30,15 @@ export function Forms({section, name, config: {schema, base, tree, problems, rea
             <span class="muted">the default source of bridges and message queues</span>
           </div>
           <${ItemForm} section=${LOCAL} name=${LOCAL} item=${item} before=${base.tree.local} fields=${fields} remotes=${[]}
-                       problems=${problemsOf(problems, LOCAL)} readOnly=${readOnly !== null} onChange=${local => edit({...tree, local})} />
+                       problems=${problemsOf(problems, LOCAL)} overridden=${overridden} readOnly=${readOnly !== null} onChange=${local => edit({...tree, local})} />
           <${Trial} name=${LOCAL} base=${base} tree=${tree} />`
         : section === LISTENER ? html`
           <${ListenerForm} schema=${schema} listener=${item} before=${base.tree.listener} problems=${problems} unfinished=${unfinished} hold=${hold}
-                           readOnly=${readOnly !== null} onChange=${listener => edit({...tree, listener})} />`
+                           overridden=${overridden} readOnly=${readOnly !== null} onChange=${listener => edit({...tree, listener})} />`
         : item ? html`
           <${ItemHead} key=${`${section}.${name}`} section=${section} name=${name} base=${base} tree=${tree} readOnly=${readOnly} edit=${edit} />
           <${ItemForm} section=${section} name=${name} item=${item} before=${base.tree[section][name]} fields=${fields}
-                       remotes=${Object.keys(tree.remotes)} problems=${problemsOf(problems, section, name)}
+                       remotes=${Object.keys(tree.remotes)} problems=${problemsOf(problems, section, name)} overridden=${overridden}
                        readOnly=${readOnly !== null} onChange=${changed => edit(withItem(tree, section, name, changed))}>
             ${section === 'bridges' && html`<${TopicPreview} key=${name} bridge=${item} />`}
             ${section === 'bridges' && html`<${PayloadPreview} key=${`${name} payload`} bridge=${item} />`}

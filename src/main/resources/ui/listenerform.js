@@ -6,7 +6,7 @@ import {LISTENER, fieldsOf, problemsOf} from './draft.js';
 import {ItemForm} from './form.js';
 import {count} from './format.js';
 import {useLive} from './live.js';
-import {Alert} from './parts.js';
+import {Alert, Fixed} from './parts.js';
 
 /** @typedef {import('./access.js').ListenerSettings} ListenerSettings */
 /** @typedef {import('./access.js').Rule} Rule */
@@ -18,9 +18,10 @@ const TEXT = {type: 'text', autocomplete: 'off', autocapitalize: 'off', spellche
 
 /**
  * @param {{schema: object, listener: ListenerSettings, before: ListenerSettings, problems: object[], readOnly: boolean,
- *     unfinished: ?NewUser, hold: (user: ?NewUser) => void, onChange: (listener: ListenerSettings) => void}} props
+ *     overridden: Record<string, string>, unfinished: ?NewUser, hold: (user: ?NewUser) => void,
+ *     onChange: (listener: ListenerSettings) => void}} props
  */
-export function ListenerForm({schema, listener, before, problems, readOnly, unfinished, hold, onChange}) {
+export function ListenerForm({schema, listener, before, problems, overridden, readOnly, unfinished, hold, onChange}) {
   const own = problemsOf(problems, LISTENER, LISTENER);
   return html`
     <div class="title itemhead">
@@ -30,10 +31,10 @@ export function ListenerForm({schema, listener, before, problems, readOnly, unfi
     </div>
     <${Users} users=${listener.users ?? {}} before=${before.users ?? {}} readOnly=${readOnly} unfinished=${unfinished} hold=${hold}
               onChange=${(/** @type {Record<string, string>} */ users) => onChange({...listener, users})} />
-    <${Rules} rules=${listener.rules ?? []} problems=${own} readOnly=${readOnly}
+    <${Rules} rules=${listener.rules ?? []} problems=${own} readOnly=${readOnly} override=${overridden['listener.rules']}
               onChange=${(/** @type {Rule[]} */ rules) => onChange({...listener, rules})} />
     <${ItemForm} section=${LISTENER} name=${LISTENER} item=${listener} before=${before} fields=${fieldsOf(schema, LISTENER)}
-                 remotes=${[]} problems=${own} readOnly=${readOnly} onChange=${onChange} />`;
+                 remotes=${[]} problems=${own} overridden=${overridden} readOnly=${readOnly} onChange=${onChange} />`;
 }
 
 /**
@@ -94,16 +95,17 @@ function Users({users, before, readOnly, unfinished, hold, onChange}) {
     </form>`;
 }
 
-/** @param {{rules: Rule[], problems: Map<string, string>, readOnly: boolean, onChange: (rules: Rule[]) => void}} props */
-function Rules({rules, problems, readOnly, onChange}) {
+/** @param {{rules: Rule[], problems: Map<string, string>, readOnly: boolean, override?: string, onChange: (rules: Rule[]) => void}} props */
+function Rules({rules, problems, readOnly, override, onChange}) {
   /** @type {(start: number, end: number, ...others: Rule[]) => void} */
   const replace = (start, end, ...others) => onChange([...rules.slice(0, start), ...others, ...rules.slice(end)]);
   /** @type {{data: ?import('./access.js').Queue[]}} */
   const {data: queues} = useLive(api.queues, () => {}, 30_000);
   const unread = (queues ?? []).filter(queue => queue.consumers === 'devices' && missingForDevices({rules}, queue).rule);
   return html`
-    <fieldset class="card" disabled=${readOnly}>
+    <fieldset class="card" disabled=${readOnly || Boolean(override)}>
       <legend>ACL rules</legend>
+      ${override && html`<p class="hint"><${Fixed} by=${override} /></p>`}
       <p class="hint">The first matching rule decides, and the default is to deny. <code>${'${username}'}</code> stands for the
         client's user name. To consume, a worker needs a topic such as <code>$queue/orders</code>. A device needs the queue and its own group,
         as in <code>${'$queue/commands/devices/${username}/#'}</code>, also if it subscribes to a plain filter.</p>

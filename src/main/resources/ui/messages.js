@@ -4,7 +4,7 @@ import * as api from './api.js';
 import {ImportButton, RemoveButton, download} from './carry.js';
 import {CountedButton, inSteps} from './counted.js';
 import {bytes, exact, moment, some, words} from './format.js';
-import {Alert} from './parts.js';
+import {Alert, SelectionActions} from './parts.js';
 
 const PREVIEW_LENGTH = 200;
 const PAGE_SIZE = 50;
@@ -69,12 +69,12 @@ export function Messages({place, queued, dead, cancellable, act}) {
         <p class="muted">No messages.${state !== 'all' && ` Choose "${KINDS.all}" to search the other states too.`}
           ${found.hints.map(hint => ` ${hint}`)}</p>`}
       ${messages.length > 0 && html`
-        <div class="filters">
+        <${SelectionActions}>
           ${unapplied ? html`<span class="scarce" role="status">The list does not show this filter yet. Press Search.</span>` : html`
             <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable} act=${change} />
             <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
             ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}`}
-        </div>
+        <//>
         <div class="columns" aria-hidden="true">${['Time', 'Topic', 'Payload', 'Size', 'QoS'].map(label => html`<span>${label}</span>`)}</div>`}
       <ul>
         ${messages.map(message => html`

@@ -73,6 +73,23 @@ export function Alert({children}) {
   return html`<div class="banner bad alert" role="alert" tabindex="-1">${children}</div>`;
 }
 
+/** Says why a setting cannot be edited here. */
+export function Fixed({by}) {
+  return html`<strong>Fixed by ${by}, which overrides the configuration file. </strong>`;
+}
+
+/**
+ * The buttons that act on the selection of the form before them. The style sheet hides them while a field of that form is
+ * incomplete, because a browser reports a date without a time as an empty value, and sends no event for it.
+ */
+export function SelectionActions({children}) {
+  return html`
+    <div class="filters selection">
+      <span class="scarce incomplete" role="status">Complete or clear each date and time first.</span>
+      ${children}
+    </div>`;
+}
+
 const GUARD_MILLIS = 800;
 
 /**
@@ -81,9 +98,14 @@ const GUARD_MILLIS = 800;
  *
  * @param ready false while the user lacks what the decision needs, such as a count
  * @param problem shown as an error; it restarts that moment
+ * @param gone a notice for the case that the page removes the open dialog, because its subject has left a list
  */
-export function Confirm({open, title, children, action, danger, dismiss = 'Cancel', ready = true, problem, onConfirm, onClose}) {
+export function Confirm({open, title, children, action, danger, dismiss = 'Cancel', ready = true, problem, gone, onConfirm, onClose}) {
   const dialog = useRef(null);
+  useLayoutEffect(() => {
+    const [element, place] = [dialog.current, location.hash];
+    return () => gone && element.open && location.hash === place && dispatchEvent(new CustomEvent('notice', {detail: gone}));
+  }, []);
   useLayoutEffect(() => {
     if (open && !dialog.current.open) {
       dialog.current.showModal();
@@ -105,7 +127,7 @@ export function Confirm({open, title, children, action, danger, dismiss = 'Cance
         <div class="prose">${children}</div>
         ${problem && html`<${Alert}>${problem}<//>`}
         <div class="actions">
-          <button type="button" class="plain" onClick=${onClose}>${dismiss}</button>
+          <button type="button" class="plain" onClick=${() => dialog.current.close()}>${dismiss}</button>
           <button class=${danger ? 'danger' : 'primary'} disabled=${!ready}>${action}</button>
         </div>
       </form>

@@ -56,8 +56,8 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
     await action().catch(setRefusal);
     setSaving(false);
   };
-  const save = async created => {
-    const saved = existing ? await api.changeQueue(queue.name, edits) : await api.createQueue(edits);
+  const save = async (created, takeOver) => {
+    const saved = existing ? await api.changeQueue(queue.name, edits) : await api.createQueue(edits, takeOver);
     for (const name of created) {
       await api.createQueue({name, topic_filter: '#', source: '(none)'});
     }
@@ -101,7 +101,7 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
         </div>
       </form>
     </dialog>
-    ${asked && html`<${Consequences} asked=${asked} setAsked=${setAsked} preview=${preview} save=${() => attempt(() => save(asked.created))} />`}`;
+    ${asked && html`<${Consequences} asked=${asked} setAsked=${setAsked} preview=${preview} save=${() => attempt(() => save(asked.created, Boolean(asked.renamed)))} />`}`;
 }
 
 /** Asks before a save drops messages, names a queue that does not exist, or takes the consumers of a renamed queue. */
@@ -115,8 +115,7 @@ function Consequences({asked, setAsked, preview, save}) {
     danger: losses.length > 0 || Boolean(renamed),
     children: html`
       ${losses.map(loss => html`<p key=${loss} class="problem">${loss}.</p>`)}
-      ${renamed && html`<p class="problem">${renamed} was named ${asked.name}. Subscriptions and ACL rules with $queue/${asked.name} will mean
-        ${' '}the new queue, so those clients no longer receive the messages of ${renamed}.</p>`}
+      ${renamed && html`<${TakeOver} name=${asked.name} holder=${renamed} />`}
       ${missing.map(name => html`
         <label key=${name} class="switch">
           <input type="checkbox" checked=${created.includes(name)} onChange=${event => choose(name, event.target.checked)} />
@@ -124,6 +123,11 @@ function Consequences({asked, setAsked, preview, save}) {
         </label>`)}`,
   });
   return html`<${ConfirmPlan} plan=${asked} preview=${preview} save=${save} describe=${describe} onClose=${() => setAsked(null)} />`;
+}
+
+export function TakeOver({name, holder}) {
+  return html`<p class="problem">${holder} was named ${name}. Subscriptions and ACL rules with $queue/${name} will mean
+    ${' '}this queue, so those clients no longer receive the messages of ${holder}.</p>`;
 }
 
 /** The part of a refusal that concerns one setting. The service writes "key: problem; other_key: problem". */

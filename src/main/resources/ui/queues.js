@@ -11,7 +11,7 @@ import {MessageGroups} from './messagegroups.js';
 import {Messages} from './messages.js';
 import {Alert, Confirm, Fill, NameDialog, StatusGlyph} from './parts.js';
 import {Plots} from './plot.js';
-import {QueueForm} from './queueform.js';
+import {QueueForm, TakeOver} from './queueform.js';
 import {Trouble} from './troubles.js';
 import {useWay, Way} from './way.js';
 
@@ -25,6 +25,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
+  const [contested, setContested] = useState(null);
   const [noted, setNoted] = useState({warnings: []});
   const change = async (operation, done) => {
     await act(operation, done);
@@ -36,6 +37,7 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
   const queue = queues.find(one => one.name === name);
   // The dialog follows the counts while it is open.
   const doomed = queues.find(one => one.name === asked?.name) ?? asked;
+  const rename = (to, takeOver) => change(() => api.renameQueue(name, to, takeOver), `${name} renamed to ${to}.`);
   if (queue && group !== undefined) {
     return html`<${GroupPage} key=${`${name}/${group}`} queue=${queue} group=${group} act=${change} />`;
   }
@@ -50,18 +52,20 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
       // The page shows the source's current state, which this warning would outlast.
       setNoted({name: saved, warnings: warnings.filter(warning => !warning.startsWith('nothing is stored yet'))});
       setForm(null);
-      change(async () => {}, `${saved} saved.`);
-      location.hash = addressOf.queue(saved);
+      change(async () => {}, `${saved} saved.`).then(() => location.hash = addressOf.queue(saved));
     }} />`}
     <${NameDialog} open=${renaming} title=${`Rename ${name}`} action="Rename" start=${name} signs="." taken=${Object.fromEntries(queues.map(one => [one.name, one]))}
                    onClose=${() => setRenaming(false)}
                    onName=${to => {
-                     change(() => api.renameQueue(name, to), `${name} renamed to ${to}.`);
-                     location.hash = addressOf.queue(to);
+                     const holder = queues.find(one => one !== queue && one.former_names?.includes(to))?.name;
+                     return holder ? setContested({name: to, holder}) : rename(to, false);
                    }}>
       Messages are kept. Subscriptions and ACL rules with $queue/${name} keep working until another queue uses that name.
       <${Dependents} name=${name} queues=${queues} />
     <//>
+    ${contested && html`
+      <${Confirm} open danger title=${`Take over the subscribers of ${contested.holder}?`} action="Rename"
+                  onClose=${() => setContested(null)} onConfirm=${() => rename(contested.name, true)}><${TakeOver} ...${contested} /><//>`}
     <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete permanently" danger
                 onClose=${() => setAsked(null)}
                 onConfirm=${() => {
@@ -76,8 +80,9 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
 
 /** The queues whose settings name this one. */
 function Dependents({name, queues}) {
+  const known = [name, ...queues.find(queue => queue.name === name)?.former_names ?? []];
   return ['outcome_queue', 'dead_letter_queue'].map(key => {
-    const names = queues.filter(queue => name !== undefined && queue[key] === name).map(queue => queue.name);
+    const names = queues.filter(queue => queue[key] && known.includes(queue[key])).map(queue => queue.name);
     return names.length > 0 && html`<p key=${key} class="problem">It is the ${key} of ${names.join(', ')}. Change that setting too.</p>`;
   });
 }

@@ -3,7 +3,7 @@ import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {bytes, count, some} from './format.js';
 import {useLive} from './live.js';
-import {Alert, Confirm} from './parts.js';
+import {Alert, Confirm, SelectionActions} from './parts.js';
 
 /** @typedef {{from: string, to: string, topic: string}} Range */
 /** @typedef {{range: Range, messages: number, bytes: number, incomplete_before: ?string, cursor: string}} Preview */
@@ -102,13 +102,13 @@ function Selection({name, attempt}) {
       <button>Preview</button>
     </form>
     ${preview && html`
-      <p class="filters">
+      <${SelectionActions}>
         <span>This period has ${some(preview.messages, 'message')} (${bytes(preview.bytes)}).</span>
         ${preview.messages > 0 && html`
           <button class="change" onClick=${() => setAsked('send')}>Send again …</button>
           <button class="change" onClick=${() => setAsked('delete')}>Delete copies …</button>
           <a href=${api.replay.exportUrl(name, preview.range)} download>Download</a>`}
-      </p>
+      <//>
       ${preview.incomplete_before && html`
         <p class="scarce">Not all messages that were delivered before ${shownTime(preview.incomplete_before)} are kept.</p>`}
       <${Confirmation} name=${name} preview=${preview} asked=${asked} onClose=${() => setAsked(null)} onConfirm=${() => apply(preview)} />`}

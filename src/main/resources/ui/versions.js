@@ -6,7 +6,7 @@ import {Alert} from './parts.js';
 import {ConfirmPlan} from './plan.js';
 
 /** What the configuration was before, how it differed, and who changed what. */
-export function Versions({config, bridges, plan: Plan, done}) {
+export function Versions({config, bridges, orphans, plan: Plan, done}) {
   const {base, readOnly, load} = config;
   const [found, setFound] = useState({versions: [], changes: []});
   const [shown, setShown] = useState(null);
@@ -45,7 +45,7 @@ export function Versions({config, bridges, plan: Plan, done}) {
       || ['losses', 'disabled', 'users_added', 'passwords_changed', 'access_gained', 'access_lost'].some(list => change[list]?.length > 0),
     children: html`
       ${config.changed && html`<p class="problem">This discards your unsaved changes.</p>`}
-      <${Plan} change=${change} bridges=${bridges} source=${base.source}><${Differences} differences=${planned.differences} /><//>`,
+      <${Plan} change=${change} bridges=${bridges} orphans=${orphans} source=${base.source}><${Differences} differences=${planned.differences} /><//>`,
   });
 
   return html`
@@ -86,9 +86,9 @@ export function Versions({config, bridges, plan: Plan, done}) {
 function Differences({differences}) {
   const text = value => value === false ? 'no' : value === true ? 'yes' : typeof value === 'string' ? value || '(empty)'
     : typeof value === 'object' && !Array.isArray(value) ? 'present' : JSON.stringify(value);
-  return differences.length === 0 ? html`<p class="muted">No differences. Secrets are not compared.</p>` : html`
+  return differences.length === 0 ? html`<p class="muted">No differences.</p>` : html`
     <dl class="fields">
       ${differences.map(({key, now, then}) => html`
-        <div key=${key}><dt>${key}</dt><dd><ins>${text(then)}</ins> <span class="muted">would replace</span> <del>${text(now)}</del></dd></div>`)}
+        <div key=${key}><dt>${keyOf({key})}</dt><dd><ins>${now === then ? 'Another secret' : text(then)}</ins> <span class="muted">would replace</span> <del>${text(now)}</del></dd></div>`)}
     </dl>`;
 }

@@ -69,7 +69,7 @@ public record Site(
                         : Instant.MAX)
                 .thenComparingLong(site -> -site.oldestAgeMs())
                 .thenComparingLong(site -> -site.waiting())
-                .thenComparing(Site::name);
+                .thenComparing(SiteOrder.NAME.comparator(false));
     }
 
     /** The most important causes for attention in its last report; null if there is none. */

@@ -4,6 +4,7 @@ import dev.mqttdq.message.Labelled;
 import java.util.Comparator;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The fields by which sites can be sorted. */
@@ -20,13 +21,15 @@ public enum SiteOrder implements Labelled {
     LINK_BYTES,
     CERTIFICATE_EXPIRY;
 
+    private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
+
     /** Sites without a value come last in both directions. */
     public Comparator<Site> comparator(boolean descending) {
         return switch (this) {
-            case NAME -> by(Site::name, descending);
+            case NAME -> by(site -> natural(site.name()), descending);
             case LAST_CONTACT -> by(Site::lastContact, descending);
             case VERSION ->
-                by(site -> site.report() == null ? null : site.report().version(), descending);
+                by(site -> site.report() == null ? null : natural(site.report().version()), descending);
             case WAITING -> byCount(Site::waiting, descending);
             case OLDEST_AGE_MS -> byCount(Site::oldestAgeMs, descending);
             case DROP -> byCount(site -> site.sum(Report.Bridge::drop), descending);
@@ -36,6 +39,12 @@ public enum SiteOrder implements Labelled {
             case LINK_BYTES -> by(site -> site.instance().linkBytes(), descending);
             case CERTIFICATE_EXPIRY -> by(site -> site.instance().certificateExpiry(), descending);
         };
+    }
+
+    /** A sort key in which each number follows its length, so that "site-2" comes before "site-10". */
+    private static String natural(String text) {
+        return NUMBER.matcher(text)
+                .replaceAll(number -> "0" + (char) ('a' + number.group().length()) + number.group());
     }
 
     private static Comparator<Site> byCount(ToLongFunction<Site> count, boolean descending) {

@@ -38,11 +38,11 @@ class DecisionsPageIT {
         cloud.start();
         service = ServiceProcess.builder("decisions", directory.resolve("data"))
                 .config("""
-                        local.server = "127.0.0.1:%2$d"
                         remotes.cloud.server = "%1$s"
                         remotes.away.server = "127.0.0.1:%2$d"
                         listener { address = "127.0.0.1", port = %3$d, allow_anonymous = true }
                         """.formatted(cloud.address(), Ports.free(), Ports.free()))
+                .property("mqtt-dq.local.server", "127.0.0.1:" + Ports.free())
                 .start()
                 .awaitReady();
     }

@@ -12,6 +12,7 @@ import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -95,6 +96,16 @@ class SiteTableTest {
         receive("s/a", "");
         receiveFrom("2");
         assertThat(status("a")).isEqualTo(Site.Status.OK);
+    }
+
+    @Test
+    void sortsTheNumbersInNamesByValue() {
+        List.of("ship-10", "ship-2", "ship-1").forEach(name -> receive("s/" + name, report(START, "ok", 0, 0)));
+
+        for (Comparator<Site> order : List.of(SiteOrder.NAME.comparator(false), Site.worstFirst(Instant.EPOCH))) {
+            assertThat(table.sites().stream().sorted(order).map(Site::name))
+                    .containsExactly("ship-1", "ship-2", "ship-10");
+        }
     }
 
     @Test

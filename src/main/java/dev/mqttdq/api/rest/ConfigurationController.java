@@ -136,6 +136,10 @@ class ConfigurationController {
                 .filter(onlyLooks -> SecurityConfiguration.isViewer(request))
                 .or(writer::obstacle)
                 .ifPresent(obstacle -> tree.put("read_only", obstacle));
+        Map<String, String> overridden = writer.overridden();
+        if (!overridden.isEmpty()) {
+            tree.put("overridden", overridden);
+        }
         return ResponseEntity.ok()
                 .eTag("\"" + tag + "\"")
                 .header(HttpHeaders.CONTENT_TYPE, PluginApi.JSON)
@@ -237,13 +241,13 @@ class ConfigurationController {
         return PluginApi.json(new Differences(version, differences));
     }
 
-    /** Restores a saved version, as {@link #replace} does with a text. */
+    /** Replaces the whole file with a saved version. */
     @PostMapping("/config/versions/{version}")
     ResponseEntity<ChangeResult> goBack(
             @PathVariable int version,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch) {
-        return replace(text(version), dryRun, expected(ifMatch), Mode.REPLACE);
+        return replace(text(version), dryRun, expected(ifMatch), Mode.RESTORE);
     }
 
     private String text(int version) {
@@ -262,9 +266,14 @@ class ConfigurationController {
                 .flatMap(Optional::stream);
         Stream<String> orphaned = operations.orphans().stream()
                 .map(OrphanQueue::bridge)
-                .filter(name -> change.diff().bridges().get(name) == Kind.ADDED)
-                .map(name -> "bridges." + name + " recovers its orphaned queue with "
-                        + operations.orphanedMessages(name) + " messages");
+                .flatMap(orphan -> change.next().bridges().values().stream()
+                        .filter(bridge ->
+                                bridge.enable() && change.diff().bridges().containsKey(bridge.name()))
+                        .filter(bridge -> orphan.equals(bridge.renamedFrom())
+                                || (orphan.equals(bridge.name())
+                                        && change.diff().bridges().get(orphan) == Kind.ADDED))
+                        .map(bridge -> "bridges.%s recovers its orphaned queue %s with %d messages"
+                                .formatted(bridge.name(), orphan, operations.orphanedMessages(orphan))));
         return Stream.concat(known, orphaned);
     }
 

@@ -24,6 +24,7 @@ import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -102,6 +103,9 @@ final class LossForecast implements ConfigurationListener {
         if (next == null) {
             return leftBehind(present, "it is removed", "a bridge with renamed_from = " + name + " recovers them");
         }
+        if (!next.enable() && !next.name().equals(name)) {
+            return leftBehind(present, "its new name is disabled", "enabling " + next.name() + " recovers them");
+        }
         if (!next.enable()) {
             return ofDisabled(present);
         }
@@ -128,14 +132,14 @@ final class LossForecast implements ConfigurationListener {
                 .toList();
     }
 
-    /** Null if no bridge keeps its queue. A disabled bridge adopts nothing. */
+    /** The same bridge after the change, under any name; null if it is removed. */
     private static @Nullable BridgeSettings successor(String name, Configuration candidate) {
         if (candidate.bridges().containsKey(name)) {
             return candidate.bridges().get(name);
         }
         return candidate.bridges().values().stream()
-                .filter(other -> other.enable() && name.equals(other.renamedFrom()))
-                .findFirst()
+                .filter(other -> name.equals(other.renamedFrom()))
+                .max(Comparator.comparing(BridgeSettings::enable))
                 .orElse(null);
     }
 

@@ -62,21 +62,21 @@ public final class EffectiveConfiguration {
 
     /** {@code {"bridges": …, "remotes": …, "queues": …}}; directories below the data directory are relative to it. */
     public static Map<String, Object> of(Configuration configuration) {
-        return sections(configuration, configuration.implied());
+        Map<String, Object> all = sections(configuration, configuration.implied());
+        Map<String, Object> tree = new LinkedHashMap<>();
+        List.of("bridges", "remotes", "queues").forEach(key -> tree.put(key, Objects.requireNonNull(all.get(key))));
+        return tree;
     }
 
-    /** Like {@link #of(Configuration)}, but with the derived defaults too. For comparing, not for writing back. */
+    /** All sections, with the derived defaults too. For comparing, not for writing back. */
     public static Map<String, Object> resolved(Configuration configuration) {
         return sections(configuration, null);
     }
 
     private static Map<String, Object> sections(Configuration configuration, @Nullable Set<String> omitted) {
-        Map<String, Object> all = new EffectiveConfiguration(
+        return new EffectiveConfiguration(
                         configuration.dataDir(), configuration.variables(), configuration.templates(), omitted)
                 .tree(Settings.ALL, configuration, "");
-        Map<String, Object> tree = new LinkedHashMap<>();
-        List.of("bridges", "remotes", "queues").forEach(key -> tree.put(key, Objects.requireNonNull(all.get(key))));
-        return tree;
     }
 
     /** All settings, with the given variable names in place of their values. */

@@ -71,6 +71,19 @@ public final class SettingsTree {
         return merged;
     }
 
+    /** Each value by its whole key, such as {@code bridges.to-cloud.queue.sync}. A list is one value. */
+    public static Map<String, Object> leaves(Map<String, Object> tree) {
+        Map<String, Object> leaves = new TreeMap<>();
+        tree.forEach((key, value) -> {
+            if (value instanceof Map<?, ?>) {
+                leaves(map(value)).forEach((below, leaf) -> leaves.put(dotted(key, below), leaf));
+            } else {
+                leaves.put(key, value);
+            }
+        });
+        return leaves;
+    }
+
     /** Converts groups to nested maps, as users write them. */
     public static Map<String, Object> nested(Settings<?> settings, Map<String, Object> values) {
         Map<String, Object> tree = new LinkedHashMap<>();

@@ -18,10 +18,12 @@ import dev.mqttdq.config.reload.ConfigurationDiff.Kind;
 import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.reload.TreeChanges;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.source.ConfigFile;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.config.validation.CapacityRules;
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.file.VersionedFile;
 import java.io.IOException;
 import java.time.Instant;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -54,7 +57,7 @@ public final class ConfigurationWriter {
     private static final Logger log = LoggerFactory.getLogger(ConfigurationWriter.class);
 
     /** Keys that the API returns with a configuration, but that are not settings. */
-    private static final List<String> SHOWN_ONLY = List.of("generation", "source", "read_only");
+    private static final List<String> SHOWN_ONLY = List.of("generation", "source", "read_only", "overridden");
 
     private final ConfigurationLoader loader;
     private final ConfigurationService service;
@@ -70,6 +73,7 @@ public final class ConfigurationWriter {
      * The effect of a new configuration.
      *
      * @param generation the active generation: after a write, the new one
+     * @param next the new configuration
      * @param renamed the former name of each bridge that takes over a backlog, by its new name
      * @param removed the settings that leave the file, apart from whole bridges
      * @param access how it widens access to the listener
@@ -78,6 +82,7 @@ public final class ConfigurationWriter {
      */
     public record Change(
             long generation,
+            Configuration next,
             ConfigurationDiff diff,
             Map<String, String> renamed,
             List<String> removed,
@@ -91,7 +96,9 @@ public final class ConfigurationWriter {
         /** Keys that a request omits are kept, and so is each of those three sections that it omits as a whole. */
         MERGE,
         /** The text is a JSON Merge Patch, which also keeps what it omits of those three sections. */
-        PATCH
+        PATCH,
+        /** The text is an earlier version of the file, so nothing that it omits is kept. */
+        RESTORE
     }
 
     /**
@@ -165,6 +172,11 @@ public final class ConfigurationWriter {
         return serialized(() -> load(candidate(text, Mode.REPLACE).text()));
     }
 
+    /** What sets each setting that the file cannot change, by key. */
+    public Map<String, String> overridden() {
+        return loader.overrides(settingsOf(service.versions().activeFile()));
+    }
+
     /** When each saved version of the file was replaced, by version number, oldest first. */
     public Map<Integer, Instant> versions() {
         return file.map(VersionedFile::versions).orElse(Map.of());
@@ -176,18 +188,27 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * The active and the new value of each key that a text would change. An absent value is false, and secrets are
-     * masked.
+     * The active and the new value of each key that restoring a version would change. An absent value is false. A secret
+     * that differs has its mask as both values.
      */
-    public Map<String, List<Object>> differences(String text) {
-        Map<String, List<Object>> differences = new TreeMap<>();
-        Configuration then = candidateOf(text);
-        compare(
-                "",
-                EffectiveConfiguration.resolved(service.current()),
-                EffectiveConfiguration.resolved(then),
-                differences);
-        return differences;
+    public Map<String, List<Object>> differences(String version) {
+        return serialized(() -> {
+            Map<String, Object> tree = ConfigFileFormats.parse(name(), version);
+            Map<String, List<Object>> differences = new TreeMap<>();
+            compare(
+                    "",
+                    EffectiveConfiguration.resolved(service.current()),
+                    EffectiveConfiguration.resolved(loader.load(tree)),
+                    differences);
+            // Two masks look alike, so only the files can tell whether a secret differs.
+            Set<String> edited =
+                    TreeChanges.written(settingsOf(service.versions().activeFile()), settingsOf(tree));
+            differences.entrySet().removeIf(difference -> {
+                List<Object> values = difference.getValue();
+                return values.get(0).equals(values.get(1)) && !edited.contains(TreeChanges.shown(difference.getKey()));
+            });
+            return differences;
+        });
     }
 
     private static void compare(String path, Object now, Object then, Map<String, List<Object>> differences) {
@@ -199,7 +220,7 @@ public final class ConfigurationWriter {
                             Objects.requireNonNullElse(some.get(key), false),
                             Objects.requireNonNullElse(others.get(key), false),
                             differences));
-        } else if (!now.equals(then)) {
+        } else if (!now.equals(then) || now.toString().contains(Secret.MASK)) {
             differences.put(path, List.of(now, then));
         }
     }
@@ -232,6 +253,7 @@ public final class ConfigurationWriter {
             AccessChanges.remainingAtPeers(before, service.current()).ifPresent(Notice::log);
             return new Change(
                     service.state().generation(),
+                    change.next(),
                     change.diff(),
                     change.renamed(),
                     change.removed(),
@@ -294,6 +316,9 @@ public final class ConfigurationWriter {
         if (mode == Mode.PATCH) {
             return patched(tree);
         }
+        if (mode == Mode.RESTORE) {
+            return restored(text, tree);
+        }
         service.versions().rejectIfTruncated(tree);
         ValidationReport findings = new ValidationReport();
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings, Guesses.HINTS);
@@ -318,6 +343,14 @@ public final class ConfigurationWriter {
                 minimal.or(() -> edited(original, wanted, expected)).orElseGet(() -> rendered(wanted)),
                 complete,
                 List.of());
+    }
+
+    private Candidate restored(String text, Map<String, Object> tree) {
+        Map<String, Object> settings = settingsOf(tree);
+        new PresentValues(service.versions().activeFile(), service.current())
+                .checkPasswords(settings, settings, loader.load(tree), loader::resolve);
+        // The first version of a site is empty, and an empty file would count as truncated.
+        return new Candidate(tree.isEmpty() ? rendered(Map.of("bridges", Map.of())) : text, true, List.of());
     }
 
     private Candidate patched(Map<String, Object> patch) {
@@ -382,8 +415,10 @@ public final class ConfigurationWriter {
         ConfigurationDiff diff = ConfigurationDiff.between(service.current(), next);
         Map<String, String> renamed = new TreeMap<>();
         for (String name : diff.bridges(Kind.ADDED)) {
-            String former = Objects.requireNonNull(next.bridges().get(name)).renamedFrom();
-            if (former != null && diff.bridges().get(former) == Kind.REMOVED) {
+            BridgeSettings bridge = Objects.requireNonNull(next.bridges().get(name));
+            String former = bridge.renamedFrom();
+            // A disabled bridge takes over nothing.
+            if (bridge.enable() && former != null && diff.bridges().get(former) == Kind.REMOVED) {
                 renamed.put(name, former);
             }
         }
@@ -398,15 +433,23 @@ public final class ConfigurationWriter {
                     "This discards an edit of " + name()
                             + " that is not in effect, with any changes to users and passwords"));
         }
-        List<String> removed = TreeChanges.removed(
-                settingsOf(service.versions().activeFile()),
-                settingsOf(ConfigFileFormats.parse(name(), candidate.text())));
+        Map<String, Object> before = settingsOf(service.versions().activeFile());
+        Map<String, Object> after = settingsOf(ConfigFileFormats.parse(name(), candidate.text()));
+        List<String> removed = TreeChanges.removed(before, after);
+        Set<String> edited = TreeChanges.written(before, after);
+        overridden().forEach((key, source) -> {
+            if (edited.contains(key)) {
+                notices.add(new Notice(
+                        Level.WARN, key + " has no effect in the file, because " + source + " overrides it"));
+            }
+        });
         AccessChanges access = AccessChanges.between(
                 service.current().queues().listener(), next.queues().listener());
         return service.withResources(
                 next,
                 () -> new Change(
                         service.state().generation(),
+                        next,
                         diff,
                         Collections.unmodifiableMap(renamed),
                         removed,

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -289,6 +290,15 @@ public final class ConfigurationLoader {
 
     Map<String, Object> tree(ConfigMapSnapshot snapshot) {
         return snapshot.tree(configFile.orElseThrow().name());
+    }
+
+    /** What sets each setting that overrides these settings of the file, by key. */
+    public Map<String, String> overrides(Map<String, Object> ofFile) {
+        Map<String, String> overrides = new TreeMap<>();
+        new SpringSettings(configMaps.withLastRead())
+                .sources(ofFile)
+                .forEach((key, source) -> overrides.put(TreeChanges.shown(key), SpringSettings.describe(source, key)));
+        return overrides;
     }
 
     /** Resolves a variable reference; null if the variable is not set. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,17 @@ public final class TreeChanges {
                 .toList();
     }
 
-    private static String shown(String key) {
+    /** The keys to which the second tree gives a new value, as {@link #shown}. */
+    public static Set<String> written(Map<String, Object> before, Map<String, Object> after) {
+        Map<String, Object> former = SettingsTree.leaves(before);
+        return SettingsTree.leaves(after).entrySet().stream()
+                .filter(leaf -> !comparable(leaf.getValue()).equals(comparable(former.get(leaf.getKey()))))
+                .map(leaf -> shown(leaf.getKey()))
+                .collect(Collectors.toSet());
+    }
+
+    /** A key as users write it. */
+    public static String shown(String key) {
         return Printable.of(key.replaceFirst("^queues\\.(?=listener)", ""));
     }
 
@@ -132,8 +143,10 @@ public final class TreeChanges {
                 removed.add(here);
             } else if (value instanceof List<?> items) {
                 List<?> left = next instanceof List<?> list ? list : List.of(next);
+                // Once the list has a new item, a missing one may only have been edited.
+                boolean onlyShrinks = items.containsAll(left);
                 IntStream.range(0, items.size())
-                        .filter(index -> !left.contains(items.get(index)))
+                        .filter(index -> onlyShrinks && !left.contains(items.get(index)))
                         .forEach(index -> removed.add(here + "[" + index + "]"));
             }
         });

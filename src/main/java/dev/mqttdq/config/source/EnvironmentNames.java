@@ -190,7 +190,7 @@ public final class EnvironmentNames {
         return "the nearest known one is " + variable(words);
     }
 
-    private static String variable(String key) {
+    static String variable(String key) {
         return "MQTT_DQ_" + words(key).toUpperCase(Locale.ROOT);
     }
 

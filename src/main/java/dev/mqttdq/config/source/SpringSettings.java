@@ -12,9 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.CommandLinePropertySource;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -55,6 +57,34 @@ public final class SpringSettings {
 
     /** Merges all property sources over settings of lower precedence. */
     public Map<String, Object> over(Map<String, Object> lowest, ValidationReport findings) {
+        return over(lowest, findings, (source, settings) -> {});
+    }
+
+    /** The source of each setting that a property source sets, by key; of several, the one that wins. */
+    public Map<String, PropertySource<?>> sources(Map<String, Object> lowest) {
+        Map<String, PropertySource<?>> byKey = new LinkedHashMap<>();
+        over(
+                lowest,
+                new ValidationReport(),
+                (source, settings) -> SettingsTree.leaves(settings).keySet().forEach(key -> byKey.put(key, source)));
+        return byKey;
+    }
+
+    /** Names the place in a source where a user finds this setting. */
+    public static String describe(PropertySource<?> source, String key) {
+        if (source instanceof CommandLinePropertySource<?>) {
+            return "the start option --" + PREFIX + "." + key;
+        }
+        if (source instanceof SystemEnvironmentPropertySource) {
+            return "the environment variable " + EnvironmentNames.variable(key);
+        }
+        return "the property " + PREFIX + "." + key + " of " + source.getName();
+    }
+
+    private Map<String, Object> over(
+            Map<String, Object> lowest,
+            ValidationReport findings,
+            BiConsumer<PropertySource<?>, Map<String, Object>> onLayer) {
         List<Map<String, Object>> layers = sources.stream()
                 .map(source -> SettingsTree.of(Settings.ALL, read(source, findings), findings, Guesses.HINTS))
                 .toList();
@@ -62,9 +92,12 @@ public final class SpringSettings {
         Map<String, Object> merged = lowest;
         for (int i = 0; i < layers.size(); i++) {
             merged = SettingsTree.merged(merged, layers.get(i));
+            onLayer.accept(sources.get(i), layers.get(i));
             if (sources.get(i) instanceof SystemEnvironmentPropertySource variables) {
-                merged = SettingsTree.merged(
-                        merged, SettingsTree.of(Settings.ALL, names.read(variables), findings, Guesses.HINTS));
+                Map<String, Object> layer =
+                        SettingsTree.of(Settings.ALL, names.read(variables), findings, Guesses.HINTS);
+                merged = SettingsTree.merged(merged, layer);
+                onLayer.accept(variables, layer);
                 List<String> all = List.of(variables.getPropertyNames());
                 names.check(all, variables::getProperty, findings);
                 new EnvironmentNames(layers.stream().reduce(merged, SettingsTree::merged))

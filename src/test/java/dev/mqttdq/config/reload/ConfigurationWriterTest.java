@@ -330,6 +330,49 @@ class ConfigurationWriterTest {
         assertThat(fixture.service.current().queues().listener().users()).containsOnlyKeys("a", "b");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            local.server = there           | local.server = here            | local.server
+            ''                             | listener.port = 1900           | queues.listener.port
+            notify.interval_s = 7          | notify.interval_s = 8          | notify.interval_s
+            local { username = u, password = old } | local { username = u, password = new } | local.password
+            """)
+    void aVersionDiffersInAnySectionAndIsRestoredWhole(String then, String now, String key) {
+        String common = "remotes.r { server = far, username = u, password = same, ssl.enable = false }\n";
+        Fixture fixture = start("c.conf", common + now);
+
+        Map<String, List<Object>> differences = fixture.writer.differences(common + then);
+        fixture.writer.write(common + then, Optional.empty(), Mode.RESTORE);
+
+        assertThat(differences).containsOnlyKeys(key);
+        assertThat(differences.toString()).doesNotContain("old", "new");
+        assertThat(fixture.file).hasContent(common + then);
+    }
+
+    @Test
+    void theEmptyFirstVersionCanBeComparedAndRestored() {
+        Fixture fixture = start("c.conf", PRESENT);
+
+        assertThat(fixture.writer.differences("")).containsKeys("bridges.b", "remotes.r", "local.keepalive_s");
+        fixture.writer.write("", Optional.empty(), Mode.RESTORE);
+
+        assertThat(fixture.service.state().isRejected()).isFalse();
+        assertThat(fixture.service.current().bridges()).isEmpty();
+    }
+
+    @Test
+    void anEditOfAnOverriddenSettingNamesItsSource() {
+        sources.variable("MQTT_DQ_QUEUES_LISTENER_PORT", "1901");
+        Fixture fixture = start("c.conf", "listener.port = 1900");
+
+        assertThat(fixture.writer.overridden())
+                .containsExactly(Map.entry("listener.port", "the environment variable MQTT_DQ_QUEUES_LISTENER_PORT"));
+        assertThat(fixture.writer
+                        .preview("listener.port = 1902", Optional.empty(), Mode.REPLACE)
+                        .notices())
+                .anyMatch(notice -> notice.text().contains("MQTT_DQ_QUEUES_LISTENER_PORT overrides it"));
+    }
+
     @Test
     void anUnavailableResourceRejectsBothASaveAndAReload() throws IOException {
         Fixture fixture = start("c.conf", PRESENT);
