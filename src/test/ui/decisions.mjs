@@ -563,6 +563,81 @@ const scenarios = {
     }
   },
 
+  async anImportWarnsOfMessagesThatDoNotBelong() {
+    await createQueue('commands');
+    await createBridge('up', {exclude_topic: 'up/private/#'});
+    const line = (topic, fields) => `${JSON.stringify({topic, payload: 'x', site: 'ship', ...fields})}\n`;
+    const mixed = file('mixed.ndjson', line('commands/open', {queue: 'commands'}).repeat(2) + line('up/private/a', {bridge: 'up'}).repeat(3)
+      + line('up/a', {bridge: 'up', delivered_at: new Date()}).repeat(4));
+    for (const [place, ...warnings] of [
+      ['queues/commands', '7 of them come from bridge up at ship'],
+      ['bridges/up', '2 of them come from queue commands at ship', '3 of them match exclude_topic', '4 of them were already delivered'],
+    ]) {
+      await openMessages(place);
+      await button('Import …').click();
+      await page.getByLabel('Export file').setInputFiles(mixed);
+      await Promise.all(warnings.map(warning => dialog.getByText(warning).waitFor()));
+    }
+    await look('warnings');
+  },
+
+  async anImportContinuesFromWhatIsStored() {
+    await createQueue('resumed');
+    const large = file('large.ndjson', lines(3_000, `resumed/${'a'.repeat(500)}`));
+    const start = async () => {
+      await openMessages('queues/resumed');
+      await button('Import …').click();
+      await page.getByLabel('Export file').setInputFiles(large);
+      await button('Import').click();
+    };
+    // The service stores the first part, and the page is reloaded before the response arrives.
+    const storing = url => url.pathname.endsWith('/import') && !url.searchParams.has('dry_run');
+    const firstPart = new Promise(resolve => page.route(storing, route => resolve(route.request().url()), {times: 1}));
+    await start();
+    await send('POST', await firstPart, Buffer.from(lines(1_000, `resumed/${'a'.repeat(500)}`)));
+    await start();
+    await page.getByText(/,000 imported/).waitFor();
+    assert.equal(await backlog(ofQueue('resumed')), 3_000);
+  },
+
+  async aSearchSuggestsTheFilterThatMatches() {
+    await createQueue('devices', {group_levels: 2});
+    await fill(ofQueue('devices'), 1, 'devices/7/temp');
+    await openMessages('queues/devices');
+    for (const [typed, meant] of [['devices/7', 'devices/7/#'], ['devices/*/temp', 'devices/+/temp'], ['devices/7/temp ', 'devices/7/temp'],
+      ['devices/# ', 'devices/#']]) {
+      await page.getByLabel('Topic filter').fill(typed);
+      await button('Search').click();
+      await page.locator('.messages').getByText(`"${meant}"`).waitFor();
+    }
+  },
+
+  async aDeadLetterQueueShowsReasonsAndResends() {
+    await createQueue('jobs', {dead_letter_limits: true});
+    await open('queues/jobs');
+    await button('Edit …').click();
+    await field('queue-dead_letter_queue').fill('failed');
+    await button('Save').click();
+    await button('Continue').click();
+    await page.getByText('jobs saved.').waitFor();
+    await fill(ofQueue('jobs'), 4, 'jobs/a');
+    await send('PATCH', `${ROOT}/queue/jobs`, {limits: {max_message_count: 1}});
+    await until(async () => await backlog(ofQueue('failed')) === 3);
+    await send('PATCH', `${ROOT}/queue/jobs`, {limits: {max_message_count: 10}});
+    await open('queues/jobs');
+    await page.locator('.head.partial', {hasText: 'Its dead-letter queue failed holds undelivered messages'}).waitFor();
+    assert.match(await page.locator('.messages').innerText(), /1 queued, 3 messages in its dead-letter queue failed/);
+    await look('source');
+    await page.locator('.figures').getByRole('link', {name: 'failed'}).click();
+    await page.locator('.head.partial', {hasText: 'holds the dead letters of other queues'}).waitFor();
+    await page.locator('.messages .why', {hasText: 'limit'}).first().waitFor();
+    await look('forwarded');
+    await button('Resend all …').click();
+    await dialog.getByRole('button', {name: 'Resend'}).click();
+    await page.getByText('3 resent.').waitFor();
+    assert.deepEqual([await backlog(ofQueue('jobs')), await backlog(ofQueue('failed'))], [4, 0]);
+  },
+
   async aTimeHasItsYear() {
     await createBridge('aged');
     await fill(ofBridge('aged'), 1, 'aged/a', 1, new Date('2021-06-15T12:00:00Z'));

@@ -96,8 +96,10 @@ function App() {
   const start = headquarters ? 'fleet' : data?.bridges.length === 0 && polledQueues.data?.length > 0 ? 'queues' : undefined;
   const page = landing ? start : asked;
   const ready = data && !(landing && !polledQueues.data && !polledQueues.error);
+  const byName = new Map(polledQueues.data?.flatMap(queue => [queue.name, ...queue.former_names ?? []].map(name => [name, queue])));
   const queues = {...polledQueues, data: polledQueues.data && polledQueues.data.map(queue => ({
     ...queue,
+    deadLetterQueue: byName.get(queue.dead_letter_queue),
     inaccessible: active && queue.stats.subscribers === 0 && isInaccessible(active.queues?.listener ?? {}, queue),
   }))};
   const [bridgeView, setBridgeView] = useState(VIEW);

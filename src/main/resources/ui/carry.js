@@ -127,32 +127,36 @@ async function* parts(file, fromLine) {
 }
 
 /**
- * @typedef {{messages: number, origins: string[], times: string[], expired: number, otherTopics: number, topicExample?: string}} Preview
+ * @typedef {{messages: number, origins: string[], times: string[], expired: number, repeated: number,
+ *     warnings: Map<string, {messages: number, text: string}>}} Preview
+ * @typedef {{file: File, fromLine: number, id: string}} Source By the ID, the service skips the lines that it has already stored
  */
 
 /**
  * Has the service check the whole file.
  *
  * @param {string} place
- * @param {File} file
- * @param {number} fromLine
+ * @param {Source} source
  * @param {(progress: string) => void} report may throw, to stop between two parts
  * @returns {Promise<Preview>}
  */
-async function checkFile(place, file, fromLine, report) {
+async function checkFile(place, {file, fromLine, id}, report) {
   /** @type {Preview} */
-  const all = {messages: 0, origins: [], times: [], expired: 0, otherTopics: 0};
+  const all = {messages: 0, origins: [], times: [], expired: 0, repeated: 0, warnings: new Map()};
   for await (const {firstLine, body} of parts(file, fromLine)) {
     report(`Checking: ${some(all.messages, 'message')}`);
-    const {imported, preview = {}} = await api.importMessages(place, {first_line: firstLine, dry_run: true}, body);
+    const {imported, repeated, preview} = await api.importMessages(place, {id, first_line: firstLine, dry_run: true}, body);
     all.messages += imported;
     all.origins = [...new Set([...all.origins, ...preview.origins ?? []])];
     all.times.push(...[preview.oldest, preview.newest].filter(Boolean));
     all.expired += preview.expired ?? 0;
-    all.otherTopics += preview.other_topics ?? 0;
-    all.topicExample ??= preview.topic_example;
+    all.repeated += repeated;
+    for (const {kind, messages, text} of preview.warnings) {
+      const known = all.warnings.get(kind) ?? {messages: 0, text};
+      all.warnings.set(kind, {...known, messages: known.messages + messages});
+    }
   }
-  if (all.messages === 0) {
+  if (all.messages + all.repeated === 0) {
     throw new Error('The file has no messages');
   }
   all.times.sort((one, other) => Date.parse(one) - Date.parse(other));
@@ -163,15 +167,14 @@ async function checkFile(place, file, fromLine, report) {
  * Stores a file that was checked.
  *
  * @param {string} place
- * @param {File} file
- * @param {number} fromLine
+ * @param {Source} source
  * @param {(imported: number, nextLine: number) => void} report may throw, to stop between two parts
  */
-async function importFile(place, file, fromLine, report) {
+async function importFile(place, {file, fromLine, id}, report) {
   const total = {imported: 0, expired: 0, outdated: 0};
   for await (const {firstLine, body} of parts(file, fromLine)) {
     report(total.imported, firstLine);
-    const result = await api.importMessages(place, {first_line: firstLine}, body);
+    const result = await api.importMessages(place, {id, first_line: firstLine}, body);
     total.imported += result.imported;
     total.expired += result.expired;
     total.outdated += result.outdated ?? 0;
@@ -196,21 +199,21 @@ function importResult({imported, expired, outdated}) {
 const sentence = (/** @type {unknown} */ failure) => `${/** @type {Error} */ (failure).message.replace(/\.$/, '')}.`;
 
 /** @param {{preview: Preview}} props */
-function ImportPreview({preview: {messages, origins, times, expired, otherTopics, topicExample}}) {
+function ImportPreview({preview: {messages, origins, times, expired, repeated, warnings}}) {
   const period = times.length > 0 ? `, received from ${moment(times[0], true)} to ${moment(times.at(-1), true)}` : '';
   return html`
     <p role="status"><b>${some(messages, 'message')}</b>${origins.length > 0 && ` of ${origins.join(', ')}`}${period}.
-      ${expired > 0 && ` ${exact(expired)} expired or too old, and will be skipped.`}</p>
-    ${otherTopics > 0 && html`
-      <p class="problem">This bridge publishes ${exact(otherTopics)} of them under other topics: ${topicExample}. Check its remote_topic.</p>`}`;
+      ${expired > 0 && ` ${exact(expired)} expired or too old, and will be skipped.`}
+      ${repeated > 0 && ` ${exact(repeated)} more were imported before the interruption, and will be skipped.`}</p>
+    ${[...warnings].map(([kind, {messages: number, text}]) => html`<p key=${kind} class="problem">${exact(number)} of them ${text}.</p>`)}`;
 }
 
 /** Where each interrupted import continues, by its place. It outlasts the dialog, and a reload of the page. */
 const interruptions = {
-  /** @returns {?{name: string, size: number, line: number}} */
+  /** @returns {?{name: string, size: number, line: number, id: string}} */
   get: (/** @type {string} */ place) => JSON.parse(sessionStorage.getItem(`import ${place}`) ?? 'null'),
-  set: (/** @type {string} */ place, /** @type {File} */ {name, size}, /** @type {number} */ line) =>
-    sessionStorage.setItem(`import ${place}`, JSON.stringify({name, size, line})),
+  set: (/** @type {string} */ place, /** @type {Source} */ {file: {name, size}, fromLine: line, id}) =>
+    sessionStorage.setItem(`import ${place}`, JSON.stringify({name, size, line, id})),
   clear: (/** @type {string} */ place) => sessionStorage.removeItem(`import ${place}`),
 };
 
@@ -226,14 +229,15 @@ export function ImportButton({place, act}) {
 
 /** @param {{place: string, act: Act, onClose: () => void}} props */
 function ImportDialog({place, act, onClose}) {
-  const [{file, fromLine}, setInput] = useState({file: null, fromLine: 1});
+  const [source, setSource] = useState({file: null, fromLine: 1});
+  const {file, fromLine} = source;
   const [checked, setChecked] = useState(null);
   const [progress, setProgress] = useState(null);
   const [problem, setProblem] = useState(null);
   const [importing, setImporting] = useState(false);
   const closed = useRef(false);
   useEffect(() => () => closed.current = true, []);
-  const preview = checked?.file === file && checked?.fromLine === fromLine ? checked.preview : null;
+  const preview = checked?.source === source ? checked.preview : null;
 
   useEffect(() => {
     let current = true;
@@ -244,21 +248,22 @@ function ImportDialog({place, act, onClose}) {
       setProgress(text);
     };
     if (file && fromLine >= 1) {
-      checkFile(place, file, fromLine, report)
-        .then(found => current && setChecked({file, fromLine, preview: found}),
+      checkFile(place, source, report)
+        .then(found => current && setChecked({source, preview: found}),
           failure => current && setProblem(`${sentence(failure)} Nothing was imported.`))
         .then(() => current && setProgress(null));
     }
     return () => current = false;
-  }, [file, fromLine]);
+  }, [source]);
 
-  const edit = (/** @type {?File} */ next, /** @type {number} */ line) => {
+  const edit = (/** @type {?File} */ next, /** @type {number} */ line, id = crypto.getRandomValues(new Uint32Array(2)).join('-')) => {
     setProblem(null);
-    setInput({file: next, fromLine: line});
+    setSource({file: next, fromLine: line, id});
   };
   const choose = (/** @type {{target: HTMLInputElement}} */ {target}) => {
     const [next, stopped] = [target.files?.[0] ?? null, interruptions.get(place)];
-    edit(next, stopped && stopped.name === next?.name && stopped.size === next.size ? stopped.line : 1);
+    const continued = stopped && stopped.name === next?.name && stopped.size === next.size ? stopped : null;
+    edit(next, continued?.line ?? 1, continued?.id);
   };
   const start = async (/** @type {Event} */ event) => {
     // The dialog shows the progress, and how to continue.
@@ -267,9 +272,9 @@ function ImportDialog({place, act, onClose}) {
     setProblem(null);
     let line = fromLine;
     try {
-      const total = await importFile(place, file, fromLine, (imported, nextLine) => {
+      const total = await importFile(place, source, (imported, nextLine) => {
         line = nextLine;
-        interruptions.set(place, file, line);
+        interruptions.set(place, {...source, fromLine: line});
         if (closed.current) {
           throw new Error('The import was cancelled');
         }
@@ -285,13 +290,13 @@ function ImportDialog({place, act, onClose}) {
       } else {
         setProgress(null);
         setProblem(text);
-        setInput({file, fromLine: line});
+        setSource({...source, fromLine: line});
         setImporting(false);
       }
     }
   };
   return html`
-    <${Confirm} open title="Import messages" action="Import" danger=${preview?.otherTopics > 0} ready=${Boolean(preview) && !importing}
+    <${Confirm} open title="Import messages" action="Import" danger=${preview?.warnings.size > 0} ready=${Boolean(preview) && !importing}
                 problem=${problem} onConfirm=${start} onClose=${onClose}>
       <p>The messages keep their arrival time, and lose the retain flag. Importing a file twice duplicates them.</p>
       <label class="named">Export file <input type="file" required disabled=${importing} onChange=${choose} /></label>

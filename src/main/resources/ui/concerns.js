@@ -67,11 +67,15 @@ export function ofQueue(queue) {
       what: `${alone ? 'No consumers, and the queue' : 'The queue'} is ${used < 100 ? 'nearly ' : ''}full`,
       share: used,
       todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before ${queue.when_full === 'wait' ? 'publishers wait' : 'the oldest messages are dropped'}`}
+    : hasDeadLetters(queue.deadLetterQueue) ? {...common, tone: 'partial', calm: !queue.inaccessible, waiting: 0,
+      what: `Its dead-letter queue ${queue.deadLetterQueue.name} holds undelivered messages`, todo: 'Fix the cause, and resend them there'}
     : queue.inaccessible && !holdsOutcomes ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;
 }
+
+export const hasDeadLetters = queue => Boolean(queue?.stats.findings?.some(({kind}) => kind === 'dead_letters'));
 
 function ofQueueFinding({kind, message}) {
   const [, title = message, separator, rest] = message.match(/^(.+?)([:;.]) (.+)$/s) ?? [];

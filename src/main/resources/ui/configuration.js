@@ -130,6 +130,7 @@ export function useConfiguration(open, active) {
     edit: useCallback(next => setState(before => ({...before, tree: next})), []),
     discard: useCallback(() => setState(before => ({...before, tree: before.base.tree, unfinished: null, overruled: []})), []),
     rebase: useCallback(() => reread(keepingDraft), []),
+    dismissOverruled: useCallback(() => setState(before => ({...before, overruled: []})), []),
     hold: useCallback(input => setState(before => ({...before, unfinished: input})), []),
   };
 }

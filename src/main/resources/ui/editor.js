@@ -104,7 +104,7 @@ function Head({base, section, broken}) {
     </div>`;
 }
 
-function Banners({config: {readOnly, conflict, overruled, failure, problems, changed, load, rebase}}) {
+function Banners({config: {readOnly, conflict, overruled, failure, problems, changed, load, rebase, dismissOverruled}}) {
   return html`
     ${readOnly && html`
       <div class="banner warn" role="status"><strong>Read-only.</strong> <span>${readOnly}</span></div>`}
@@ -122,6 +122,7 @@ function Banners({config: {readOnly, conflict, overruled, failure, problems, cha
           ${overruled.map(({key, items}) => html`
             <li key=${key}><code>${key}</code>${items.length > 0 && `, where you had: ${items.map(item => item.topics ? inWords(item) : item).join('; ')}`}</li>`)}
         </ul>
+        <button onClick=${dismissOverruled}>Dismiss</button>
       <//>`}
     ${failure && html`<${Alert}><strong>Request failed.</strong> <span>${failure}</span><//>`}
     ${problems.length > 0 && html`

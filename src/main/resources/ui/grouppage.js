@@ -165,17 +165,19 @@ function Backlog({view, place, act}) {
 
 /** @param {PartProps} props */
 function DeadLetters({view, place, act}) {
-  const own = view.dead_letters.map(letter => html`
-    <${Row} key=${letter.id} state=${words(letter.reason)} tone="error" subject=${letter.topic} payload=${preview(letter)}
-            facts=${[`stored ${moment(letter.time, true)}`, letter.detail]}>
-      <${ConfirmButton} label="Resend" title=${`Resend ${letter.topic}?`} action="Resend"
-                        onConfirm=${() => act(() => api.resend(place, {id: letter.id}), resendResult)}>
-        <p>The message is added to the end of the backlog.</p>
-      <//>
-    <//>`);
-  const forwarded = view.forwarded_dead_letters.map(letter => html`
-    <${Row} key=${`forwarded ${letter.id}`} state="forwarded" tone="error" subject=${letter.topic} payload=${preview(letter)}
-            facts=${[`in queue ${view.dead_letter_queue} since ${moment(letter.time, true)}`]} />`);
+  /** @type {(letter: Message, holder: string, state: string, where: string) => unknown} */
+  const row = (letter, holder, state, where) => html`
+    <${Row} key=${`${state} ${letter.id}`} state=${words(letter.reason ?? 'forwarded')} tone="error" subject=${letter.topic} payload=${preview(letter)}
+            facts=${[`${where} ${moment(letter.time, true)}`, letter.detail]}>
+      ${letter.reason && html`
+        <${ConfirmButton} label="Resend" title=${`Resend ${letter.topic}?`} action="Resend"
+                          onConfirm=${() => act(() => api.resend(holder, {state, id: letter.id}), resendResult)}>
+          <p>The message is added to the end of the backlog.</p>
+        <//>`}
+    <//>`;
+  const own = view.dead_letters.map(letter => row(letter, place, 'dead', 'stored'));
+  const forwarded = view.forwarded_dead_letters.map(letter =>
+    row(letter, api.messagesOf.queue(view.dead_letter_queue), 'waiting', `in queue ${view.dead_letter_queue} since`));
   const clear = own.length > 0 && html`
     <${CountedButton} label="Delete all" place=${place} selection=${{state: 'dead', topic: view.topic_filter}} action="Delete permanently" danger
                       title=${(/** @type {number} */ number) => `Delete ${some(number, 'dead letter')} of ${view.group}?`}

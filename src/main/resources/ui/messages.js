@@ -23,8 +23,8 @@ const STATES = {waiting: 'Waiting', inflight: 'In flight'};
  * @param queued how many wait
  * @param dead how many were given up and kept; null where that is not counted
  */
-export function Messages({place, queued, dead, cancellable, act}) {
-  const [open, setOpen] = useState(dead > 0);
+export function Messages({place, queued, dead, deadLetterQueue, expanded, cancellable, act}) {
+  const [open, setOpen] = useState(dead > 0 || expanded);
   const [form, setForm] = useState({topic: '#', contains: '', from: '', to: ''});
   const [search, setSearch] = useState({state: dead > 0 ? 'dead' : 'waiting', filter: {topic: '#'}, rows: PAGE_SIZE});
   const {state, filter} = search;
@@ -42,10 +42,16 @@ export function Messages({place, queued, dead, cancellable, act}) {
     setSearch(before => ({...before}));
   };
 
+  const counts = [
+    `${exact(queued)} queued`,
+    (dead > 0 || dead === 0 && !deadLetterQueue && !expanded) && some(dead, 'dead letter'),
+    deadLetterQueue && `${some(deadLetterQueue.stats.messages, 'message')} in its dead-letter queue ${deadLetterQueue.name}`,
+  ];
+
   return html`
     <details class="card settings messages" open=${open} onToggle=${event => setOpen(event.target.open)}>
       <summary><h2>Messages</h2>${' '}
-        <span class="muted">${exact(queued)} queued${dead !== null && `, ${some(dead, 'dead letter')}`}</span></summary>
+        <span class="muted">${counts.filter(Boolean).join(', ')}</span></summary>
       <div class="filters">
         <div class="chips" role="group" aria-label="Message state">
           ${Object.entries(KINDS).map(([kind, label]) => html`
@@ -71,7 +77,8 @@ export function Messages({place, queued, dead, cancellable, act}) {
       ${messages.length > 0 && html`
         <${SelectionActions}>
           ${unapplied ? html`<span class="scarce" role="status">The list does not show this filter yet. Press Search.</span>` : html`
-            <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable} act=${change} />
+            <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable}
+                        resendable=${messages.some(message => message.reason)} act=${change} />
             <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
             ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}`}
         <//>
@@ -80,7 +87,8 @@ export function Messages({place, queued, dead, cancellable, act}) {
         ${messages.map(message => html`
           <${Message} key=${`${storeOf(message)} ${message.id}`} message=${message} showsState=${state === 'all'}>
             ${message.state !== 'delivered' && html`
-              <${Actions} place=${place} selection=${{state: storeOf(message), id: message.id}} cancellable=${cancellable} act=${change} />`}
+              <${Actions} place=${place} selection=${{state: storeOf(message), id: message.id}} cancellable=${cancellable}
+                          resendable=${Boolean(message.reason)} act=${change} />`}
           <//>`)}
       </ul>
       ${found?.searching && html`<p class="muted" role="status">Searching …</p>`}
@@ -147,7 +155,7 @@ function useSearch(place, search, empty) {
 }
 
 /** Resends or deletes one message, or all of a search. */
-function Actions({place, selection, cancellable, act}) {
+function Actions({place, selection, cancellable, resendable, act}) {
   const [inflight, setInflight] = useState(false);
   const {state, id, ...filter} = selection;
   if (state === 'all') {
@@ -170,8 +178,8 @@ function Actions({place, selection, cancellable, act}) {
     return act(inflight ? cancel : () => inSteps(step => api.deleteMessages(place, {...which, ...step})), deletionResult);
   };
   return html`
-    ${state === 'dead' && ask('Resend', {action: 'Resend', onConfirm: resend},
-      html`<p>The messages are added to the end of the queue. If delivery fails again, they return to the dead letters.</p>`)}
+    ${resendable && ask('Resend', {action: 'Resend', onConfirm: resend},
+      html`<p>The messages are added to the end of the queue${state === 'waiting' && ' that they came from'}. If delivery fails again, they return to the dead letters.</p>`)}
     ${ask('Delete', {action: 'Delete permanently', danger: true, onConfirm: remove}, html`
       <p>This cannot be undone.${!cancellable && state === 'waiting'
         && ' Messages in flight or being retried are kept; pause delivery first to include them.'}</p>
@@ -181,7 +189,7 @@ function Actions({place, selection, cancellable, act}) {
 }
 
 function stateOf({state, reason, detail, delivered_at: delivered}) {
-  if (state === 'dead') {
+  if (reason) {
     return `${words(reason)}: ${detail}`;
   }
   if (delivered) {
@@ -201,9 +209,9 @@ function Message({message, showsState, children}) {
           <samp>${redacted ? '(hidden)' : encoding === 'base64' ? '(binary)' : payload.slice(0, PREVIEW_LENGTH) || '(empty)'}</samp>
           <span>${bytes(size)}</span>
           <span><span class="unit">QoS </span>${qos}${retain && ', retained'}</span>
-          ${(showsState || state === 'dead' || message.detail) && html`
-            <span class=${`why ${state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}
-          ${state !== 'dead' && attempts > 1 && html`<span class="why dead">${attempts} attempts</span>`}</summary>
+          ${(showsState || message.reason || message.detail) && html`
+            <span class=${`why ${message.reason ? 'dead' : state}`}>${showsState && state === 'dead' && 'Dead letter, '}${stateOf(message)}</span>`}
+          ${!message.reason && attempts > 1 && html`<span class="why dead">${attempts} attempts</span>`}</summary>
         ${redacted ? html`<p class="muted">This account may not read payloads, user properties or correlation data.</p>`
           : html`<pre tabindex="0">${payload || '(empty)'}${truncated && ' …'}</pre>`}
         <p class="muted">

@@ -101,9 +101,7 @@ function Summary({bridges, total, active}) {
   const well = bridges.filter(bridge => state(bridge) === 'ok').length;
   const enabled = bridges.filter(bridge => bridge.config_state === 'enabled').length;
   const [taken, given, queued] = [total.in, total.out, total.queued].map(line => line.slice(SPARK));
-  const ofLinks = field => Object.values(Object.assign({}, ...bridges.map(bridge => bridge[field])));
-  const added = numbers => numbers.reduce((all, number) => all + number, 0);
-  const thisMonth = ofLinks('link_bytes');
+  const ofLinks = field => Object.values(Object.assign({}, ...bridges.map(bridge => bridge[field]))).reduce((all, used) => all + used, 0);
   const fastest = top([taken, given], 1);
   return html`
     <section class="tiles" aria-label="Totals">
@@ -121,8 +119,7 @@ function Summary({bridges, total, active}) {
         <${Sparkline} values=${queued} top=${top([queued], MUCH)} tone="queued" width=${160} />
       <//>
       <${Tile} label="On disk" value=${bytes(sum('disk_bytes'))} unit=${Number.isFinite(free) ? `${bytes(free)} free` : ''} />
-      ${thisMonth.length > 0 && html`
-        <${Tile} label="Link this month" value=${bytes(added(thisMonth))} unit=${`${bytes(added(ofLinks('link_bytes_last_month')))} last month`} />`}
+      <${Tile} label="Link this month" value=${bytes(ofLinks('link_bytes'))} unit=${`${bytes(ofLinks('link_bytes_last_month'))} last month`} />
       <${Tile} label="Dropped" value=${count(drops('dropped'))} bad=${drops('lost') > 0} unit="since start">
         ${sum('dead_letters') > 0 && html`<div class="dead">${some(sum('dead_letters'), 'dead letter')}</div>`}
       <//>

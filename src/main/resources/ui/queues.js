@@ -2,7 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {isReadWhole} from './access.js';
 import {SendButton} from './actions.js';
-import {STATES, addressOf, ofQueue, usedOf} from './concerns.js';
+import {STATES, addressOf, hasDeadLetters, ofQueue, usedOf} from './concerns.js';
 import {ConsumerGuide, DeviceGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
 import {GroupPage} from './grouppage.js';
@@ -167,12 +167,13 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
       <${Figures} queue=${queue} />
       ${queue.group_levels > 0 && html`<${MessageGroups} key=${`${name}-groups`} queue=${name} />`}
       <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
-                   dead=${queue.stats.dead_letters ?? null} cancellable act=${act} />
+                   dead=${queue.stats.dead_letters ?? null} deadLetterQueue=${queue.deadLetterQueue} expanded=${hasDeadLetters(queue)}
+                   cancellable act=${act} />
       <${Consumers} key=${`${name}-consumers`} queue=${queue} />
       <${Settings} queue=${queue} />`}`;
 }
 
-function Figures({queue: {stats, free_bytes: free}}) {
+function Figures({queue: {stats, free_bytes: free, deadLetterQueue: target}}) {
   const figures = [
     ['Backlog', count(stats.messages)],
     ['Size', bytes(stats.bytes), false, free > 0 && `${bytes(free)} free on the volume`],
@@ -187,8 +188,9 @@ function Figures({queue: {stats, free_bytes: free}}) {
     ['Replaced', count(stats.replaced)],
     ['Expired', count(stats.expired)],
     ['Dropped', count(stats.dropped), stats.findings?.some(({kind}) => kind.startsWith('dropping')), stats.dropped > 0 && 'or dead-lettered'],
-    ['Dead letters', count(stats.dead_letters ?? 0)],
-  ];
+    (!target || stats.dead_letters > 0) && ['Dead letters', count(stats.dead_letters ?? 0)],
+    target && ['Dead-letter queue', count(target.stats.messages), false, html`in <a href=${addressOf.queue(target.name)}>${target.name}</a>`],
+  ].filter(Boolean);
   return html`
     <dl class="card figures">
       ${figures.map(([label, value, bad, more]) => html`

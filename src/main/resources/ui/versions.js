@@ -87,7 +87,7 @@ function Differences({differences}) {
   const text = value => value === false ? 'no' : value === true ? 'yes' : typeof value === 'string' ? value || '(empty)'
     : typeof value === 'object' && !Array.isArray(value) ? 'present' : JSON.stringify(value);
   return differences.length === 0 ? html`<p class="muted">No differences.</p>` : html`
-    <dl class="fields">
+    <dl class="changes">
       ${differences.map(({key, now, then}) => html`
         <div key=${key}><dt>${keyOf({key})}</dt><dd><ins>${now === then ? 'Another secret' : text(then)}</ins> <span class="muted">would replace</span> <del>${text(now)}</del></dd></div>`)}
     </dl>`;

@@ -27,6 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class QueuesCommand {
 
     private static final String NAME = "Name of the queue.";
+    private static final String TAKE_OVER = "Take the former name of another queue, with its subscribers.";
     private static final String SETTINGS =
             "Queue settings, such as consumers=devices, outcome_queue=results or limits.max_message_count=1000.";
 
@@ -151,10 +152,13 @@ final class QueuesCommand {
                     String filter,
             @Parameters(index = "2..*", paramLabel = "KEY=VALUE", description = SETTINGS) @Nullable
                     List<String> settings,
+            @Option(names = "--take-over", description = TAKE_OVER) boolean takeOver,
             @Mixin Options options) {
         ObjectNode queue = Json.object().put("name", name).put("topic_filter", filter);
         apply(Objects.requireNonNullElse(settings, List.of()), queue);
-        JsonNode created = options.address.client(terminal).post(ServiceClient.API + "/queues", Json.line(queue));
+        JsonNode created = options.address
+                .client(terminal)
+                .post(ServiceClient.API + "/queues?take_over=" + takeOver, Json.line(queue));
         String type = created.path("is_lastvalue").asBoolean() ? "last-value" : "regular";
         report(
                 options,
@@ -196,8 +200,10 @@ final class QueuesCommand {
     void rename(
             @Parameters(index = "0", paramLabel = "NAME", description = NAME) String name,
             @Parameters(index = "1", paramLabel = "NEW", description = "Its new name.") String to,
+            @Option(names = "--take-over", description = TAKE_OVER) boolean takeOver,
             @Mixin Options options) {
-        String path = ServiceClient.queuePath(name) + "/rename?to=" + ServiceClient.encode(to);
+        String path =
+                ServiceClient.queuePath(name) + "/rename?to=" + ServiceClient.encode(to) + "&take_over=" + takeOver;
         report(options, options.address.client(terminal).post(path, ""), "Renamed queue " + name + " to " + to);
     }
 

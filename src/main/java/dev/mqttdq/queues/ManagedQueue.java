@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -295,7 +296,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         commonSettings.problem(),
                         running == null ? null : running.outcomeProblem(),
                         running == null ? null : running.deadLetterProblem(),
-                        paused),
+                        paused,
+                        isDeadLetterQueue()),
                 context.nanoTime().getAsLong());
         long expired = counters.drop(DropReason::isOfAge);
         long replaced = counters.drop(DropReason.REPLACED);
@@ -330,6 +332,16 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         counters.drop(DropReason.EXPORTED)),
                 paused,
                 session.notices());
+    }
+
+    private boolean isDeadLetterQueue() {
+        // Few queues lack a source, so few need the search.
+        return !definition.settings().hasSource()
+                && context.registry().all().stream()
+                        .flatMap(other -> Stream.ofNullable(other.settings().deadLetterQueue()))
+                        .distinct()
+                        .flatMap(target -> context.settingsOf(target).stream())
+                        .anyMatch(target -> target.name().equals(name()));
     }
 
     @Override

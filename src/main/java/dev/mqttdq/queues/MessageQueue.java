@@ -375,7 +375,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
             deadLetters.keep(letter, whenStored);
             return;
         }
-        var unused = other.enqueue(letter).whenComplete((accepted, failure) -> {
+        var unused = other.enqueue(letter, managed.definition().id()).whenComplete((accepted, failure) -> {
             if (failure == null && accepted) {
                 whenStored.run();
             } else {
@@ -387,17 +387,25 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     /**
      * Enqueues another queue's dead letter as a new message. Yields false if it has no key or no room here, or if it
      * was evicted and this queue forwards its own evictions, which could form a cycle.
+     *
+     * @param queueId see {@link DeadLetter#forwardedKey}
      */
-    CompletableFuture<Boolean> enqueue(DeadLetter letter) {
+    CompletableFuture<Boolean> enqueue(DeadLetter letter, String queueId) {
         MessageQueueSettings settings = managed.definition().settings();
         boolean mayCycle = letter.reason() != DropReason.MAX_DELIVERIES
                 && settings.deadLetterLimits()
                 && settings.deadLetterQueue() != null;
+        if (mayCycle || stored().waitsAtLimit()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        ApplicationMessage message = letter.arrivingNow(runtime.messageClock());
         CompletableFuture<Void> stored = new CompletableFuture<>();
-        boolean accepted = !mayCycle
-                && !stored().waitsAtLimit()
-                && intake.append(letter.arrivingNow(runtime.messageClock()), AppendListener.of(stored));
-        return accepted ? stored.thenApply(done -> true) : CompletableFuture.completedFuture(false);
+        if (!settings.lastValue()) {
+            store.append(message, letter.forwardedKey(queueId), AppendListener.of(stored));
+        } else if (!intake.append(message, AppendListener.of(stored))) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return stored.thenApply(done -> true);
     }
 
     /** Completes when another queue's outcomes are stored, or fails if this queue cannot store now. Thread-safe. */
@@ -415,10 +423,15 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return new StoredMessages(List.of(store));
     }
 
-    /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
     @Override
     public int resend(List<Found> found) {
-        return deadLetters.resend(found, (letter, listener) -> {
+        return resend(deadLetters.messages(), found);
+    }
+
+    /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
+    @Override
+    public int resend(StoredMessages from, List<Found> found) {
+        return DeadLetters.resend(from, found, (letter, listener) -> {
             store.append(letter.arrivingNow(runtime.messageClock()), listener);
             store.admitPending();
         });

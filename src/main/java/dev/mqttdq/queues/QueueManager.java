@@ -297,7 +297,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     public List<Boolean> putDeadLetters(String name, List<DeadLetter> letters) {
         MessageQueue queue = owned(name);
         List<CompletableFuture<Boolean>> writes =
-                letters.stream().map(queue::enqueue).toList();
+                letters.stream().map(letter -> queue.enqueue(letter, "")).toList();
         return writes.stream().map(StoredMessages::answer).toList();
     }
 

@@ -6,6 +6,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.response.queue.DeliveryView;
 import dev.mqttdq.response.queue.QueueGroups;
 import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.StoredMessages.Place;
 import java.util.List;
@@ -25,6 +26,9 @@ public interface QueueOperations extends QueueContents {
 
     /** Describes those of the queued messages that have been delivered. */
     List<DeliveryView> deliveries(List<Found> messages);
+
+    /** Moves dead letters from its {@code dead_letter_queue} to the end of its backlog, and returns their number. */
+    int resend(StoredMessages from, List<Found> found);
 
     /** Deletes messages even if they are in flight or being retried, and returns their number. */
     int cancel(List<Found> messages);

@@ -43,6 +43,7 @@ final class QueueStatus {
     /**
      * @param notRunning why the queue does not run; null if it does
      * @param sourceProblem what is wrong with the configured source
+     * @param isDeadLetterQueue whether it has no source, and is the {@code dead_letter_queue} of another queue
      */
     record Facts(
             MessageQueueSettings settings,
@@ -53,7 +54,8 @@ final class QueueStatus {
             @Nullable String sourceProblem,
             @Nullable String outcomeProblem,
             @Nullable String deadLetterProblem,
-            @Nullable Pause pause) {}
+            @Nullable Pause pause,
+            boolean isDeadLetterQueue) {}
 
     /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
     record Result(List<QueueFinding> findings, @Nullable String problem) {}
@@ -197,9 +199,14 @@ final class QueueStatus {
             found.add(Kind.DEAD_LETTERS.with(
                     "undelivered messages are kept as dead letters; fix the cause and resend them"));
         }
+        boolean isUnread = queue.stored().messages() > 0 && dispatched.consumers.get() == 0;
+        if (isUnread && queue.isDeadLetterQueue()) {
+            found.add(
+                    Kind.DEAD_LETTERS.with("it holds the dead letters of other queues; fix the cause and resend them"));
+        }
         boolean needsConsumers =
                 queue.settings().expectsConsumers() && !queue.settings().holdsOutcomes();
-        if (needsConsumers && queue.stored().messages() > 0 && dispatched.consumers.get() == 0) {
+        if (needsConsumers && isUnread) {
             found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
         }
         return found;

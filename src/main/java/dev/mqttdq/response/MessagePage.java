@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Stored messages. The cursor is null on the last page.
  *
  * @param notice The delivered messages that a search cannot find, and why
- * @param hints On an empty page of a search in all states, why the message may be missing
+ * @param hints On an empty page, why the message may be missing
  */
 public record MessagePage(
         List<MessageView> messages,

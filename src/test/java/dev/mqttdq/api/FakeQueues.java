@@ -101,6 +101,11 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
+    public int resend(StoredMessages from, List<Found> found) {
+        throw new UnsupportedOperationException("no queue has a dead_letter_queue");
+    }
+
+    @Override
     public List<Boolean> putDeadLetters(String name, List<DeadLetter> letters) {
         throw new UnsupportedOperationException("no other instance has dead letters");
     }

@@ -153,7 +153,7 @@ class OperatorActionsIT {
             device.subscribe(filter);
             rename("taken", "renamed");
 
-            create("taken", settings);
+            service.queues().takeOver("taken", "taken/#", "\"source\": \"listener\", " + settings);
             cli(0, "send", "taken", "taken/pump/cmd", "new");
             MqttPublishMessage command = device.nextPublish();
             assertThat(WireClient.text(command)).isEqualTo("new");
@@ -178,9 +178,11 @@ class OperatorActionsIT {
         service.queues().await("history", counts -> counts.messages() == 1);
 
         rename("told", "retold");
-        create(
-                "told",
-                "\"consumers\": \"devices\", \"group_levels\": 2, \"is_lastvalue\": false, \"outcome_queue\": \"history\"");
+        service.queues()
+                .takeOver(
+                        "told",
+                        "told/#",
+                        "\"source\": \"listener\", \"consumers\": \"devices\", \"group_levels\": 2, \"is_lastvalue\": false, \"outcome_queue\": \"history\"");
 
         assertThat(rest("/queue/retold/group?group=told/pump").path("outcomes")).hasSize(1);
         assertThat(rest("/queue/told/group?group=told/pump").path("outcomes")).isEmpty();
@@ -241,6 +243,54 @@ class OperatorActionsIT {
                 .contains(
                         "under other topics than bridge site at ship-7: site/carried instead of ships/ship-7/site/carried");
         assertThat(cli(0, "import", "site", export.toString())).doesNotContain("warning");
+    }
+
+    @Test
+    void aContinuedImportStoresNoLineTwice() throws IOException {
+        create("continued", "\"is_lastvalue\": false");
+        String first = line("continued/a", "1", 1);
+        cli(0, "import", "continued", file("part", first), "--id=stopped");
+
+        assertThat(cli(0, "import", "continued", file("whole", first + line("continued/a", "2", 1)), "--id=stopped"))
+                .contains("Imported 1 of 2", "Skipped 1 that were imported before");
+        assertThat(payloads("continued", "waiting")).containsExactly("1", "2");
+    }
+
+    @Test
+    void takingAFormerNameNeedsConsent() {
+        create("original", "\"is_lastvalue\": false");
+        create("intruder", "\"is_lastvalue\": false");
+        rename("original", "successor");
+        String renaming = "/queue/intruder/rename?to=original";
+        String definition = "{\"name\": \"original\", \"topic_filter\": \"t\"}";
+
+        assertThat(service.queues().send("POST", "/queues", definition).statusCode())
+                .isEqualTo(409);
+        assertThat(service.queues().send("POST", renaming, "").body()).contains("successor was named original");
+        assertThat(service.queues().exists("original")).isFalse();
+        assertThat(service.queues()
+                        .send("POST", renaming + "&take_over=true", "")
+                        .statusCode())
+                .isEqualTo(200);
+    }
+
+    @Test
+    void aSharedDeadLetterQueueReturnsEachLetterToItsOwnQueue() {
+        service.queues().createRegular("morgue", "#", "\"source\": \"(none)\"");
+        for (String name : List.of("billing", "shipping")) {
+            create(name, "\"is_lastvalue\": false, \"dead_letter_queue\": \"morgue\"");
+            cli(0, "send", name, name + "/order", name);
+            cli(0, "send", name, name + "/order", "newer");
+            service.queues().send("PATCH", "/queue/" + name, "{\"limits\": {\"max_message_count\": 1}}");
+        }
+        service.queues().await("morgue", counts -> counts.messages() == 2);
+        rename("billing", "invoices");
+        service.queues().send("PATCH", "/queue/invoices", "{\"limits\": {\"max_message_count\": 2}}");
+
+        assertThat(cli(3, "resend", "morgue", "--forwarded")).contains("Resent 1 of 2", "limits.max_message_count");
+
+        assertThat(payloads("invoices", "waiting")).containsExactly("newer", "billing");
+        assertThat(payloads("morgue", "waiting")).containsExactly("shipping");
     }
 
     @Test

@@ -86,7 +86,7 @@ class PendingSubscriptionsIT {
             // Its former name is that of another queue then, with another filter.
             node.queues().send("POST", "/queue/filtered/rename?to=unfiltered", "");
             node.queues().await("unfiltered", counts -> counts.subscribers() == 1);
-            node.queues().createRegular("filtered", "third/#", "");
+            node.queues().takeOver("filtered", "third/#", "");
             node.queues().await("unfiltered", counts -> counts.subscribers() == 0);
         }
     }

@@ -93,7 +93,7 @@ class WorkersIT {
             assertThat(publisher.awaitAcknowledged()).isZero();
             node.queues().await("at-last", counts -> counts.messages() == 1_001 && counts.subscribers() == 1);
             assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("renaming/first");
-            node.queues().createRegular("before", "another/#", "");
+            node.queues().takeOver("before", "another/#", "");
             publisher.publishEach(1, 1, "another/t");
             assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("another/t");
         }

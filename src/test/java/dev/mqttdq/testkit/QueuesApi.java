@@ -21,7 +21,16 @@ public final class QueuesApi {
 
     /** Creates a queue and waits until it is subscribed at the local broker. */
     public void create(String name, String filter, String fields) {
-        expect(200, "POST", "/queues", """
+        create("/queues", name, filter, fields);
+    }
+
+    /** Creates a queue under the former name of another one. */
+    public void takeOver(String name, String filter, String fields) {
+        create("/queues?take_over=true", name, filter, fields);
+    }
+
+    private void create(String path, String name, String filter, String fields) {
+        expect(200, "POST", path, """
                 {"name": "%s", "topic_filter": "%s"%s}""".formatted(name, filter, more(fields)));
         awaitConnected(name);
     }

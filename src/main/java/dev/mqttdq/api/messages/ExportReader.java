@@ -91,6 +91,7 @@ final class ExportReader {
     private final Instant now;
     private long line;
     private ExportOrigin origin = ExportOrigin.UNKNOWN;
+    private boolean delivered;
 
     /**
      * @param firstLine the number of the input's first line in its file
@@ -113,6 +114,11 @@ final class ExportReader {
         return origin;
     }
 
+    /** Whether the last message is the copy of a delivered one. */
+    boolean wasDelivered() {
+        return delivered;
+    }
+
     /** The bytes that precede that line. */
     long bytesBeforeLine() {
         return lines.lineStart;
@@ -126,6 +132,7 @@ final class ExportReader {
             JsonNode object = parseLine();
             if (object != null) {
                 origin = ExportOrigin.of(object);
+                delivered = object.hasNonNull("delivered_at");
                 return message(object);
             }
         }

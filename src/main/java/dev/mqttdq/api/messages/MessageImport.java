@@ -2,10 +2,8 @@ package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
 
-import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
-import dev.mqttdq.message.Printable;
 import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.response.messages.Imported;
@@ -20,8 +18,10 @@ import java.io.OutputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +40,8 @@ final class MessageImport {
 
     private static final int MAX_ORIGINS = 10;
 
+    private static final int MAX_REMEMBERED = 1_000;
+
     private static final long TURN_SECONDS = 10;
 
     private final ExportReader.Format format = new ExportReader.Format(PartitionQueues.largestRecordBytes());
@@ -47,39 +49,67 @@ final class MessageImport {
     /** One part at a time bounds the memory, and keeps two imports from claiming the same room. */
     private final Semaphore turn = new Semaphore(1, true);
 
+    /**
+     * The first line that each recent import has not stored yet, oldest import first. A client that has missed a response
+     * sends that part again, and only the service knows how much of it was stored. Guarded by {@link #turn}.
+     */
+    private final Map<@Nullable String, Long> nextLines = new LinkedHashMap<>();
+
     private final MessageClock clock;
 
     MessageImport(MessageClock clock) {
         this.clock = clock;
     }
 
-    private record Line(long number, ApplicationMessage message, ExportOrigin origin) {}
+    /** @param delivered whether it was exported as the copy of a delivered message */
+    record Line(long number, ApplicationMessage message, ExportOrigin origin, boolean delivered) {}
 
     /**
      * @param firstLine the number of the part's first line in its file
-     * @param bridge null if the target is a message queue
+     * @param id the same for all parts of one import into one target; null if the client never repeats a part
      */
     Imported run(
-            InputStream part, long firstLine, QueueContents target, @Nullable BridgeSettings bridge, boolean dryRun)
+            InputStream part,
+            long firstLine,
+            @Nullable String id,
+            QueueContents target,
+            ImportChecks checks,
+            boolean dryRun)
             throws IOException, InterruptedException {
         if (!turn.tryAcquire(TURN_SECONDS, TimeUnit.SECONDS)) {
             throw new ResponseStatusException(
                     HttpStatus.SERVICE_UNAVAILABLE, "Another import is running; retry when it has finished");
         }
         try {
-            List<Line> lines = read(part, firstLine);
+            List<Line> all = read(part, firstLine);
+            long firstNew = nextLines.getOrDefault(id, 0L);
+            List<Line> lines =
+                    all.stream().filter(line -> line.number >= firstNew).toList();
+            long repeated = all.size() - lines.size();
             if (dryRun) {
-                return new Imported(lines.size(), 0, 0, null, null, preview(lines, target, bridge));
+                return new Imported(lines.size(), 0, 0, repeated, null, null, preview(lines, target, checks));
             }
-            if (target instanceof QueueOperations queue && queue.settings().lastValue()) {
-                try (QueuedValues values =
-                        queue.valuesFor(lines.stream().map(Line::message).toList())) {
-                    return store(lines, target, values);
-                }
+            Imported result;
+            try (QueuedValues values =
+                    target instanceof QueueOperations queue && queue.settings().lastValue()
+                            ? queue.valuesFor(lines.stream().map(Line::message).toList())
+                            : null) {
+                result = store(lines, repeated, target, values);
             }
-            return store(lines, target, null);
+            if (id != null && !lines.isEmpty()) {
+                remember(id, Objects.requireNonNullElse(result.nextLine(), lines.get(lines.size() - 1).number + 1));
+            }
+            return result;
         } finally {
             turn.release();
+        }
+    }
+
+    private void remember(String id, long nextLine) {
+        nextLines.remove(id);
+        nextLines.put(id, nextLine);
+        if (nextLines.size() > MAX_REMEMBERED) {
+            nextLines.remove(nextLines.keySet().iterator().next());
         }
     }
 
@@ -98,7 +128,10 @@ final class MessageImport {
                     break;
                 }
                 lines.add(new Line(
-                        reader.line(), message.withArrival(stampOf(message.arrivedAtMillis())), reader.origin()));
+                        reader.line(),
+                        message.withArrival(stampOf(message.arrivedAtMillis())),
+                        reader.origin(),
+                        reader.wasDelivered()));
             }
         } catch (ExportReader.InvalidLineException e) {
             refusal = badRequest(e.getMessage(), e);
@@ -118,7 +151,7 @@ final class MessageImport {
         return clock.originalTime(adjusted) == timeMillis ? adjusted : stamp;
     }
 
-    private Imported.Preview preview(List<Line> lines, QueueContents target, @Nullable BridgeSettings bridge) {
+    private Imported.Preview preview(List<Line> lines, QueueContents target, ImportChecks checks) {
         List<String> origins = lines.stream()
                 .flatMap(line -> Stream.ofNullable(line.origin.describe()))
                 .distinct()
@@ -131,30 +164,16 @@ final class MessageImport {
         long expired = lines.stream()
                 .filter(line -> hasExpired(line.message, target.partitionOf(line.message.topic())))
                 .count();
-        List<String> otherTopics = lines.stream()
-                .flatMap(line -> Stream.ofNullable(topicChange(line, bridge)))
-                .toList();
         return new Imported.Preview(
                 origins,
                 times.isEmpty() ? null : times.get(0),
                 times.isEmpty() ? null : times.get(times.size() - 1),
                 expired,
-                otherTopics.size(),
-                otherTopics.isEmpty() ? null : otherTopics.get(0));
-    }
-
-    /** Null unless this bridge would publish the message under another topic than the bridge that exported it. */
-    private static @Nullable String topicChange(Line line, @Nullable BridgeSettings bridge) {
-        String there = line.origin.remoteTopic();
-        String here = ExportOrigin.remoteTopic(bridge, line.message.topic());
-        if (bridge == null || there == null || there.equals(here)) {
-            return null;
-        }
-        return (here == null ? "no valid topic" : Printable.of(here)) + " instead of " + Printable.of(there);
+                checks.warnings(lines));
     }
 
     /** @param values null unless the target is a last-value queue */
-    private Imported store(List<Line> lines, QueueContents target, @Nullable QueuedValues values) {
+    private Imported store(List<Line> lines, long repeated, QueueContents target, @Nullable QueuedValues values) {
         Map<PartitionQueue, Room> rooms = new HashMap<>();
         List<CompletableFuture<Void>> writes = new ArrayList<>();
         long imported = 0;
@@ -179,7 +198,7 @@ final class MessageImport {
                 problem = rooms.computeIfAbsent(partition, Room::new).claim(message);
             }
             if (problem != null) {
-                return new Imported(imported, expired, outdated, line.number, problem, null);
+                return new Imported(imported, expired, outdated, repeated, line.number, problem, null);
             }
             CompletableFuture<Void> written = new CompletableFuture<>();
             if (values == null) {
@@ -192,7 +211,7 @@ final class MessageImport {
             imported++;
         }
         await(writes);
-        return new Imported(imported, expired, outdated, null, null, null);
+        return new Imported(imported, expired, outdated, repeated, null, null, null);
     }
 
     private boolean hasExpired(ApplicationMessage message, PartitionQueue partition) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 record MessagePages(MessageSearch search, MessageJson json, boolean withStates, SearchNotes notes) {
 
     /** The most messages that are read for one page. */
-    private static final int MAX_SCANNED = 50_000;
+    static final int MAX_SCANNED = 50_000;
 
     MessagePage next(int limit, @Nullable String notice) {
         List<Match> matches = search.next(limit, search.scanned() + MAX_SCANNED);

@@ -3,12 +3,16 @@ package dev.mqttdq.api.messages;
 import static dev.mqttdq.api.ApiErrors.badRequest;
 
 import dev.mqttdq.config.value.TimeSyntax;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.catalog.MessageClock;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
@@ -53,8 +57,26 @@ record MessageQuery(
         try {
             return new TopicFilter(Objects.requireNonNullElse(topic, "#"));
         } catch (IllegalArgumentException e) {
-            throw badRequest("topic must be a topic filter", e);
+            String hint = similarFilters().stream()
+                    .map(similar -> ", such as \"" + Printable.of(similar.value()) + "\"")
+                    .findFirst()
+                    .orElse("");
+            throw badRequest("topic must be a topic filter" + hint, e);
         }
+    }
+
+    /** What the user may have meant: the topic without outer blanks and with + for *, and the topics below that. */
+    List<TopicFilter> similarFilters() {
+        String corrected = Stream.of(
+                        Objects.requireNonNullElse(topic, "#").strip().split("/"))
+                .map(level -> level.contains("*") ? "+" : level)
+                .collect(Collectors.joining("/"));
+        return Stream.of(corrected, corrected + "/#")
+                .filter(filter -> topic != null
+                        && !filter.equals(topic)
+                        && TopicFilter.problemOf(filter).isEmpty())
+                .map(TopicFilter::new)
+                .toList();
     }
 
     /** Stamps of the message clock; the end is exclusive. */

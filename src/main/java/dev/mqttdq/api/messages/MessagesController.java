@@ -15,6 +15,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.replay.Replays;
@@ -86,15 +87,21 @@ abstract class MessagesController {
         }
 
         @Override
+        ToIntFunction<List<Found>> sendingBack(Resending resending) {
+            throw badRequest("A bridge can resend only its dead letters; omit state");
+        }
+
+        @Override
         @Nullable
         DeliveredMessages kept(String name) {
             return bridges.replays(name).map(Replays::delivered).orElse(null);
         }
 
         @Override
-        @Nullable
-        BridgeSettings bridge(String name) {
-            return configuration().bridges().get(name);
+        ImportChecks importChecks(String name) {
+            Configuration configuration = configuration();
+            BridgeSettings settings = configuration.bridges().get(name);
+            return settings == null ? new ImportChecks() : ImportChecks.ofBridge(settings, configuration);
         }
 
         @Override
@@ -104,7 +111,7 @@ abstract class MessagesController {
 
         @Override
         SearchNotes notes(String name, MessageQuery query) {
-            BridgeSettings settings = bridge(name);
+            BridgeSettings settings = configuration().bridges().get(name);
             BridgeSnapshot state = bridges.bridges().stream()
                     .filter(one -> one.name().equals(name))
                     .findFirst()
@@ -151,15 +158,23 @@ abstract class MessagesController {
         }
 
         @Override
+        ToIntFunction<List<Found>> sendingBack(Resending resending) {
+            return found -> resending.sendBack(
+                    found,
+                    id -> queues.nameOf(id)
+                            .filter(name -> queues.find(name).isPresent())
+                            .map(queues::contents));
+        }
+
+        @Override
         @Nullable
         DeliveredMessages kept(String name) {
             return null;
         }
 
         @Override
-        @Nullable
-        BridgeSettings bridge(String name) {
-            return null;
+        ImportChecks importChecks(String name) {
+            return ImportChecks.ofQueue(queues.contents(name).settings(), queues.formerNames(name));
         }
 
         @Override
@@ -214,13 +229,15 @@ abstract class MessagesController {
     /** Deletes messages that are in flight, and counts them. */
     abstract ToIntFunction<List<Found>> cancellation(String name);
 
+    /** Resends messages of the backlog that are other queues' dead letters, and counts them. */
+    abstract ToIntFunction<List<Found>> sendingBack(Resending resending);
+
     /** Null if it keeps no delivered messages. */
     abstract @Nullable DeliveredMessages kept(String name);
 
     abstract String nothingKeptNotice();
 
-    /** Null for a message queue. */
-    abstract @Nullable BridgeSettings bridge(String name);
+    abstract ImportChecks importChecks(String name);
 
     abstract Function<String, ExportOrigin> origins(String name);
 
@@ -243,7 +260,19 @@ abstract class MessagesController {
         Selection selection = select(name, query, request);
         MessagePages pages = pages(name, selection, query, payload.equals("full"), request);
         String notice = query.states().contains(MessageState.DELIVERED) ? notice(name, selection) : null;
-        return PluginApi.json(pages.next(Math.max(1, Math.min(limit, MAX_PAGE_SIZE)), notice));
+        MessagePage page = pages.next(Math.max(1, Math.min(limit, MAX_PAGE_SIZE)), notice);
+        if (page.messages().isEmpty() && page.cursor() == null && !payload.equals("full")) {
+            page = selection
+                    .similarFilter()
+                    .map(filter -> new MessagePage(
+                            List.of(),
+                            null,
+                            notice,
+                            List.of("The topic filter \"" + Printable.of(filter.value())
+                                    + "\" has matches. Search for that instead.")))
+                    .orElse(page);
+        }
+        return PluginApi.json(page);
     }
 
     private MessagePages pages(
@@ -329,6 +358,7 @@ abstract class MessagesController {
     ResponseEntity<Imported> importPart(
             @PathVariable String name,
             @RequestParam(name = "first_line", defaultValue = "1") long firstLine,
+            @RequestParam(required = false) @Nullable String id,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             HttpServletRequest request)
             throws IOException, InterruptedException {
@@ -336,8 +366,12 @@ abstract class MessagesController {
             throw new ResponseStatusException(
                     HttpStatus.UNSUPPORTED_MEDIA_TYPE, "Content-Type must be application/x-ndjson");
         }
-        return PluginApi.json(
-                imports.run(request.getInputStream(), firstLine, contents.apply(name), bridge(name), dryRun));
+        if (id != null && !id.matches("[\\w-]{1,64}")) {
+            throw badRequest("id must be up to 64 letters, digits, - and _");
+        }
+        String idAtTarget = id == null ? null : request.getRequestURI() + " " + id;
+        return PluginApi.json(imports.run(
+                request.getInputStream(), firstLine, idAtTarget, contents.apply(name), importChecks(name), dryRun));
     }
 
     /** Adds dead letters to the end of the queue again, as far as that drops no other message. */
@@ -351,11 +385,15 @@ abstract class MessagesController {
         QueueContents messages = contents.apply(name);
         requireOneSelector(id, query);
         Resending resending = new Resending(messages);
+        boolean forwarded = "waiting".equals(query.state());
+        ToIntFunction<List<Found>> action = forwarded ? sendingBack(resending) : resending::resend;
         Progress resent;
         if (id == null) {
-            resent = select(name, query.ofDeadLetters(), request).forEach(resending::resend, maxScanned);
+            resent = select(name, forwarded ? query : query.ofDeadLetters(), request)
+                    .forEach(action, maxScanned);
         } else {
-            resent = forIds(messages.deadLetters().messages(), id, resending::resend);
+            resent = forIds(
+                    forwarded ? messages.waiting() : messages.deadLetters().messages(), id, action);
         }
         Resent result = resending.result(resent);
         boolean isWholeSelection = query.cursor() == null && result.cursor() == null;

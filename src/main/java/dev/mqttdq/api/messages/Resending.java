@@ -1,17 +1,23 @@
 package dev.mqttdq.api.messages;
 
 import dev.mqttdq.api.messages.Selection.Progress;
+import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.QueueOperations;
 import dev.mqttdq.queues.QueuedValues;
 import dev.mqttdq.response.messages.Resent;
 import dev.mqttdq.store.PartitionQueue;
+import dev.mqttdq.store.StoredMessages;
 import dev.mqttdq.store.StoredMessages.Found;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,19 +26,63 @@ import org.jspecify.annotations.Nullable;
  */
 final class Resending {
 
-    private final QueueContents target;
+    private final QueueContents holder;
     private final Map<PartitionQueue, Room> rooms = new HashMap<>();
     private long refused;
     private @Nullable String problem;
 
-    Resending(QueueContents target) {
-        this.target = target;
+    /** @param holder the bridge or queue that stores the letters */
+    Resending(QueueContents holder) {
+        this.holder = holder;
     }
 
     /** Returns the number that were resent. */
     int resend(List<Found> letters) {
+        return holder.resend(fitting(letters, holder));
+    }
+
+    /**
+     * Moves messages of a {@code dead_letter_queue} back to the queues that gave them up, and returns their number.
+     *
+     * @param queues finds a queue of this instance by its ID
+     */
+    int sendBack(List<Found> messages, Function<String, Optional<QueueOperations>> queues) {
+        Map<String, List<Found>> byQueue = new HashMap<>();
+        for (Found message : messages) {
+            String id = Objects.requireNonNullElse(
+                    DeadLetter.forwardedBy(message.stored().key()), "");
+            byQueue.computeIfAbsent(id, any -> new ArrayList<>()).add(message);
+        }
+        int resent = 0;
+        for (Map.Entry<String, List<Found>> letters : byQueue.entrySet()) {
+            QueueOperations origin = queues.apply(letters.getKey()).orElse(null);
+            if (origin == null) {
+                letters.getValue()
+                        .forEach(
+                                letter -> refuse(
+                                        "their queue is unknown, deleted or at another instance; export and import them instead"));
+            } else {
+                resent += origin.resend(holder.waiting(), fitting(withoutInflight(letters.getValue()), origin));
+            }
+        }
+        return resent;
+    }
+
+    /** A consumer has these, so they could not be removed here. */
+    private List<Found> withoutInflight(List<Found> letters) {
+        List<Long> offsets =
+                letters.stream().map(letter -> letter.place().offset()).toList();
+        Set<Long> inflight =
+                StoredMessages.answer(holder.waiting().partitions().get(0).dispatchedAmong(offsets));
+        inflight.forEach(offset -> refuse("they are in flight to a consumer"));
+        return letters.stream()
+                .filter(letter -> !inflight.contains(letter.place().offset()))
+                .toList();
+    }
+
+    private List<Found> fitting(List<Found> letters, QueueContents target) {
         List<Found> accepted = new ArrayList<>();
-        for (Found letter : withoutOutdated(letters)) {
+        for (Found letter : withoutOutdated(letters, target)) {
             ApplicationMessage message = letter.stored().message();
             PartitionQueue partition = target.partitionOf(message.topic());
             // A partition that waits at its limit drops nothing.
@@ -45,10 +95,10 @@ final class Resending {
                 refuse("the queue would drop other messages, because " + limit);
             }
         }
-        return target.resend(accepted);
+        return accepted;
     }
 
-    private List<Found> withoutOutdated(List<Found> letters) {
+    private List<Found> withoutOutdated(List<Found> letters, QueueContents target) {
         if (!(target instanceof QueueOperations queue) || !queue.settings().lastValue()) {
             return letters;
         }

@@ -5,6 +5,7 @@ import dev.mqttdq.api.messages.MessageSearch.Filter;
 import dev.mqttdq.api.messages.MessageSearch.Match;
 import dev.mqttdq.api.messages.MessageSearch.Source;
 import dev.mqttdq.egress.deadletter.QueueContents;
+import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.replay.ReplayRange;
 import dev.mqttdq.store.PartitionQueue;
@@ -14,6 +15,7 @@ import dev.mqttdq.store.catalog.MessageClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +86,18 @@ final class Selection {
             bounded.add(new Source(source.state(), source.index(), source.partition(), source.first(), end));
         }
         return new MessageSearch(bounded, filter, query.cursor());
+    }
+
+    /** The first of the query's {@link MessageQuery#similarFilters} that matches a message near the start. */
+    Optional<TopicFilter> similarFilter() {
+        return query.similarFilters().stream()
+                .filter(topic -> {
+                    Filter similar = new Filter(topic, filter.period(), filter.text());
+                    return !new MessageSearch(sources, similar, null)
+                            .next(1, MessagePages.MAX_SCANNED)
+                            .isEmpty();
+                })
+                .findFirst();
     }
 
     /** The result is never below the number of messages in the {@link #snapshot}. */

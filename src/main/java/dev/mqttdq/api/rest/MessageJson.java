@@ -40,7 +40,8 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
 
     public MessageView stored(Found found, boolean dead) {
         ApplicationMessage message = dead ? found.stored().message() : asFirstReceived(found.stored());
-        DeadLetter letter = dead ? DeadLetters.letter(found.stored()) : null;
+        boolean isLetter = dead || DeadLetter.forwardedBy(found.stored().key()) != null;
+        DeadLetter letter = isLetter ? DeadLetters.letter(found.stored()) : null;
         return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 

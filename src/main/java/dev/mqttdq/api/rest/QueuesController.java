@@ -143,11 +143,7 @@ class QueuesController {
                 MessageQueueReader.created(body, configured().queues());
         request.setAttribute(AuditLog.WHAT, settings.name());
         warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
-        queues.settingsOf(settings.name())
-                .filter(renamed -> !renamed.name().equals(settings.name()))
-                .ifPresent(renamed -> warnings.add(
-                        "subscriptions and ACL rules with $queue/%s now mean this queue, and no longer %s, which had that name"
-                                .formatted(settings.name(), renamed.name())));
+        warnings.addAll(takeOver(settings.name(), null, request));
         String former = settings.renamedFrom();
         if (former != null && routing.exists(former, request)) {
             throw new QueueRefusedException(
@@ -173,6 +169,28 @@ class QueuesController {
                             + (problem == null ? "no response from the broker" : problem));
         }
         return PluginApi.json(withWarnings(tree, warnings));
+    }
+
+    /**
+     * The clients of a renamed queue may still use its former name, and would get no more of its messages. Taking that
+     * name therefore needs the caller's consent, and yields a warning.
+     *
+     * @param claimant the present name of the queue that takes the name; null for a new one
+     */
+    private List<String> takeOver(String name, @Nullable String claimant, HttpServletRequest request) {
+        String holder = queues.settingsOf(name).map(MessageQueueSettings::name).orElse(name);
+        if (holder.equals(name) || holder.equals(claimant)) {
+            return List.of();
+        }
+        if (!flag(request, "take_over")) {
+            throw new ResponseStatusException(
+                    HttpStatus.CONFLICT,
+                    "Queue %s was named %s, and its clients that use $queue/%s would get no more of its messages; choose another name, or confirm with take_over=true (--take-over)"
+                            .formatted(holder, name, name));
+        }
+        return List.of(
+                "subscriptions and ACL rules with $queue/%s now mean this queue, and no longer %s, which had that name"
+                        .formatted(name, holder));
     }
 
     private static List<String> ignoreEmqxFields(Map<String, Object> body) {
@@ -205,7 +223,7 @@ class QueuesController {
                 ? MessageQueueReader.patched(present, body, configured().queues())
                 : MessageQueueReader.updated(present, body, configured().queues());
         List<String> losses = forecast.ofQueue(present, wanted);
-        if (isDryRun(request)) {
+        if (flag(request, "dry_run")) {
             Map<String, Object> unchanged = tree(found(name), freeBytes());
             unchanged.put("losses", losses);
             return PluginApi.json(unchanged);
@@ -217,10 +235,10 @@ class QueuesController {
         return PluginApi.json(withWarnings(tree(updated, freeBytes()), warnings));
     }
 
-    private static boolean isDryRun(HttpServletRequest request) {
-        String value = Objects.requireNonNullElse(request.getParameter("dry_run"), "false");
+    private static boolean flag(HttpServletRequest request, String name) {
+        String value = Objects.requireNonNullElse(request.getParameter(name), "false");
         if (!value.equals("true") && !value.equals("false")) {
-            throw badRequest("dry_run must be true or false");
+            throw badRequest(name + " must be true or false");
         }
         return value.equals("true");
     }
@@ -265,7 +283,8 @@ class QueuesController {
         if (routing.exists(to, request)) {
             throw new QueueRefusedException(Kind.ALREADY_EXISTS, "Message queue already exists");
         }
-        return json(queues.rename(name, to));
+        List<String> warnings = takeOver(to, name, request);
+        return PluginApi.json(withWarnings(tree(queues.rename(name, to), freeBytes()), warnings));
     }
 
     /** The last 24 hours of a queue, at one point per minute. */

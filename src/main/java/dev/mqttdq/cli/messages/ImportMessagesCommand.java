@@ -14,12 +14,12 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "import", description = "Store the messages of an export in a bridge or queue.")
 final class ImportMessagesCommand extends ServiceCommand implements Callable<Integer> {
 
-    /** Live messages wait while a part is written, and an interruption duplicates up to one part. */
+    /** Live messages wait while a part is written, and a crash of the service duplicates up to one part. */
     private static final int PART_BYTES = Imported.MAX_PART_BYTES / 4;
 
     @Mixin
@@ -41,16 +41,18 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
     @Option(names = "--from-line", paramLabel = "N", description = "Continue an import that has stopped.")
     long fromLine = 1;
 
-    @Option(names = "--yes", description = "Do not ask on a terminal if the remote topics would change.")
+    @Option(names = "--id", paramLabel = "ID", description = "The stopped import, so that no line is stored twice.")
+    String id = "";
+
+    @Option(names = "--yes", description = "Do not ask on a terminal after a warning.")
     boolean yes;
 
     private long messages;
     private long imported;
     private long expired;
     private long outdated;
-    private long otherTopics;
-    private @Nullable String topicExample;
-    private final Set<String> origins = new TreeSet<>();
+    private long repeated;
+    private final Map<String, Imported.Warning> warnings = new LinkedHashMap<>();
 
     /** The first line that is not known to be stored. A shutdown hook reads it. */
     private volatile long nextLine;
@@ -69,16 +71,22 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
                     ExitCode.INVALID, file + " does not exist, or is no regular file that can be read twice.");
         }
         ServiceClient service = service();
-        String path = target.path(service) + "/messages/import?first_line=";
+        if (id.isEmpty()) {
+            id = UUID.randomUUID().toString().substring(0, 8);
+        }
+        String path = target.path(service) + "/messages/import?id=" + ServiceClient.encode(id) + "&first_line=";
         check(service, path);
         if (messages == 0) {
             String place = fromLine > 1 ? " from line " + fromLine + " on" : "";
             throw new CommandFailure(ExitCode.INVALID, file + " has no messages" + place + ". Nothing was imported.");
         }
-        warnOfOtherTopics();
+        warn();
         store(service, path);
         terminal.print("Imported " + imported + " of " + messages + " messages.");
-        if (imported + expired + outdated != messages) {
+        if (repeated > 0) {
+            terminal.inform("Skipped " + repeated + " that were imported before the interruption.");
+        }
+        if (imported + expired + outdated + repeated != messages) {
             throw new CommandFailure(ExitCode.INVALID, file + " has changed during the import.");
         }
         if (expired + outdated > 0) {
@@ -95,12 +103,15 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
             service.upload(path + "1&dry_run=true", new byte[0]);
             forEachPart(part -> {
                 Imported checked = send(service, path + part.firstLine() + "&dry_run=true", part);
-                messages += checked.imported();
+                messages += checked.imported() + checked.repeated();
                 Imported.Preview preview = checked.preview();
-                if (preview != null && preview.otherTopics() > 0) {
-                    otherTopics += preview.otherTopics();
-                    topicExample = topicExample == null ? preview.topicExample() : topicExample;
-                    origins.addAll(preview.origins());
+                if (preview != null) {
+                    preview.warnings()
+                            .forEach(warning -> warnings.merge(
+                                    warning.kind(),
+                                    warning,
+                                    (first, next) -> new Imported.Warning(
+                                            first.kind(), first.messages() + next.messages(), first.text())));
                 }
                 progress.report(messages);
             });
@@ -109,15 +120,11 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
         }
     }
 
-    private void warnOfOtherTopics() {
-        if (otherTopics == 0) {
-            return;
-        }
-        String origin = origins.isEmpty() ? "their own bridge" : String.join(", ", origins);
-        terminal.warn(target.name() + " would publish " + otherTopics + " of "
-                + messages + " messages under other topics than " + origin + ": " + topicExample
-                + ". Check its remote_topic and strip_prefix.");
-        if (!yes && Confirmation.isPossible(terminal)) {
+    private void warn() {
+        warnings.values()
+                .forEach(warning -> terminal.warn(warning.messages() + " of " + messages + " messages "
+                        + Terminal.printable(warning.text()) + "."));
+        if (!warnings.isEmpty() && !yes && Confirmation.isPossible(terminal)) {
             Confirmation.require(terminal, "Import them anyway?");
         }
     }
@@ -137,6 +144,7 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
                 imported += result.imported();
                 expired += result.expired();
                 outdated += result.outdated();
+                repeated += result.repeated();
                 if (result.nextLine() != null) {
                     nextLine = result.nextLine();
                     throw new CommandFailure(
@@ -156,7 +164,7 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
     }
 
     private String continuation() {
-        return "To continue, repeat the command with --from-line=" + nextLine;
+        return "To continue, repeat the command with --id=" + id + " --from-line=" + nextLine;
     }
 
     private String skipped() {

@@ -26,6 +26,9 @@ final class ResendCommand implements Callable<Integer> {
     @Nullable
     List<String> ids;
 
+    @Option(names = "--forwarded", description = "Return the backlog of a dead_letter_queue to its original queues.")
+    boolean forwarded;
+
     private long resent;
     private long refused;
     private @Nullable String problem;
@@ -38,15 +41,17 @@ final class ResendCommand implements Callable<Integer> {
     public Integer call() {
         ServiceClient service = selection.address.client(terminal);
         String path = selection.path(service) + "/resend";
+        String state = forwarded ? "&state=waiting" : "&state=dead";
         long selected;
         if (ids != null) {
             selected = ids.size();
-            MessageSelection.idPages(ids).forEach(page -> add(service.post(path + "?" + page, "")));
+            MessageSelection.idPages(ids).forEach(page -> add(service.post(path + "?" + page + state, "")));
         } else {
             // The snapshot keeps a later request from resending the messages that have failed again.
-            Counted counted = selection.count(service, selection.query(true));
+            String query = "?topic=" + ServiceClient.encode(selection.filter()) + state;
+            Counted counted = selection.count(service, query);
             selected = counted.count();
-            String counts = path + selection.query(true) + "&snapshot=" + counted.snapshot() + MessageSelection.STEP;
+            String counts = path + query + "&snapshot=" + counted.snapshot() + MessageSelection.STEP;
             Progress progress = new Progress(terminal, "Resending");
             MessageSelection.inSteps(cursor -> service.post(counts + cursor, ""), step -> {
                 add(step);

@@ -3,6 +3,11 @@ package dev.mqttdq.egress.deadletter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.DropReason;
 import java.time.InstantSource;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An undeliverable message and the reason.
@@ -15,6 +20,10 @@ public record DeadLetter(
         ApplicationMessage message, DropReason reason, int attempts, String detail, long givenUpAtMillis) {
 
     private static final int FIELDS = 4;
+
+    /** The start of a forwarded key. It checks the rest too, because publishers choose the keys of a last-value queue. */
+    private static final Pattern FORWARDED = Pattern.compile("^dead (\\S*) (?=(%s) \\d{1,9} \\d{1,18} )"
+            .formatted(Stream.of(DropReason.values()).map(DropReason::label).collect(Collectors.joining("|"))));
 
     /** The {@link #detail} of {@link DropReason#CLOCK_STEP}. */
     public static final String CLOCK_STEP_DETAIL =
@@ -35,9 +44,24 @@ public record DeadLetter(
         return reason.label() + " " + attempts + " " + givenUpAtMillis + " " + detail;
     }
 
-    /** Reverses {@link #toKey}. */
+    /**
+     * The key of this letter in a {@code dead_letter_queue}. Consumers never see a key, so the message stays as it was.
+     *
+     * @param queueId the queue to which it can be resent; empty if that is unknown
+     */
+    public String forwardedKey(String queueId) {
+        return "dead " + queueId + " " + toKey();
+    }
+
+    /** The queue ID of a {@link #forwardedKey}; null for any other key. */
+    public static @Nullable String forwardedBy(@Nullable String key) {
+        Matcher forwarded = FORWARDED.matcher(String.valueOf(key));
+        return forwarded.lookingAt() ? forwarded.group(1) : null;
+    }
+
+    /** Reverses {@link #toKey} and {@link #forwardedKey}. */
     static DeadLetter of(ApplicationMessage message, String key) {
-        String[] fields = key.split(" ", FIELDS);
+        String[] fields = FORWARDED.matcher(key).replaceFirst("").split(" ", FIELDS);
         return new DeadLetter(
                 message,
                 DropReason.ofLabel(fields[0]),

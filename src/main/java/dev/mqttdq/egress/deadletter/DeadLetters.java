@@ -197,9 +197,14 @@ public final class DeadLetters {
      * @throws StorageException if they cannot be written or deleted
      */
     public int resend(List<Found> found, BiConsumer<DeadLetter, AppendListener> target) {
+        return resend(messages(), found, target);
+    }
+
+    /** The same for letters that are stored elsewhere, such as in a {@code dead_letter_queue}. */
+    public static int resend(StoredMessages from, List<Found> found, BiConsumer<DeadLetter, AppendListener> target) {
         List<CompletableFuture<Place>> moved =
                 found.stream().map(one -> append(one, target)).toList();
-        return messages().delete(moved.stream().map(StoredMessages::answer).toList());
+        return from.delete(moved.stream().map(StoredMessages::answer).toList());
     }
 
     private static CompletableFuture<Place> append(Found found, BiConsumer<DeadLetter, AppendListener> target) {

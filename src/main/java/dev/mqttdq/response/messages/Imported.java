@@ -3,6 +3,7 @@ package dev.mqttdq.response.messages;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -13,6 +14,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param imported Messages that are on disk; in a dry run, valid messages
  * @param expired Messages that were skipped, because they have expired or exceed the maximum age
  * @param outdated Messages that were skipped, because a last-value queue holds a newer value of their key
+ * @param repeated Messages that were skipped, because an earlier request with this {@code id} had their lines
  * @param nextLine The first line that was not imported, if a limit stopped the import
  * @param problem That limit
  * @param preview Only in a dry run
@@ -23,6 +25,7 @@ public record Imported(
         long imported,
         long expired,
         long outdated,
+        long repeated,
         @Nullable Long nextLine,
         @Nullable String problem,
         @Nullable Preview preview) {
@@ -35,8 +38,7 @@ public record Imported(
      *
      * @param origins The bridges or queues, and their sites, that exported them; at most ten
      * @param expired Messages that would be skipped, because they have expired or exceed the maximum age
-     * @param otherTopics Messages that this bridge would publish under another topic than their own bridge
-     * @param topicExample The two topics of the first of them
+     * @param warnings Why the messages may not belong here
      */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -45,6 +47,19 @@ public record Imported(
             @Nullable Instant oldest,
             @Nullable Instant newest,
             long expired,
-            long otherTopics,
-            @Nullable String topicExample) {}
+            List<Warning> warnings) {
+
+        public Preview {
+            // A service of an older release omits them.
+            warnings = Objects.requireNonNullElse(warnings, List.of());
+        }
+    }
+
+    /**
+     * A doubt about some messages of a part.
+     *
+     * @param kind {@code delivered}, {@code other_origin}, {@code other_topics}, {@code excluded} or {@code unmatched}
+     * @param text Continues a sentence that begins with the number of messages
+     */
+    public record Warning(String kind, long messages, String text) {}
 }
