@@ -120,7 +120,7 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
                         "FULL-IN",
                         "REASON"),
                 bridges.stream().map(StatusCommand::row));
-        printNotes(bridges);
+        printNotes(bridges, status.configWarnings());
         List<BridgeSummary> batched =
                 bridges.stream().filter(bridge -> bridge.batches() != null).toList();
         if (!batched.isEmpty()) {
@@ -159,11 +159,12 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
     }
 
     /** Bridges that share a broker share its notes, so each is printed once. */
-    private void printNotes(List<BridgeSummary> bridges) {
+    private void printNotes(List<BridgeSummary> bridges, List<String> printed) {
         Map<String, List<String>> bridgesByNote = new LinkedHashMap<>();
         for (BridgeSummary bridge : bridges) {
             notes(bridge)
                     .distinct()
+                    .filter(note -> !printed.contains(note))
                     .forEach(note -> bridgesByNote
                             .computeIfAbsent(note, any -> new ArrayList<>())
                             .add(bridge.name()));

@@ -95,6 +95,7 @@ final class SessionResumption {
         boolean resumable = next == Step.RESUME
                 && server.equals(sessionServer)
                 && connack.withoutSession().equals(sessionLimits);
+        boolean discardedElsewhere = requested == Step.CREATE && !server.equals(sessionServer);
         sessionServer = server;
         sessionLimits = connack.withoutSession();
         boolean expectedV5 = v5;
@@ -107,7 +108,7 @@ final class SessionResumption {
             checks++;
             return resumable ? Action.RESUME : Action.RECONNECT;
         }
-        if (next == Step.CREATE) {
+        if (next == Step.CREATE || discardedElsewhere) {
             return Action.RECONNECT;
         }
         markerTopic = null;

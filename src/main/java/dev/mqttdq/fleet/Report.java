@@ -1,5 +1,6 @@
 package dev.mqttdq.fleet;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.mqttdq.message.Printable;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -48,6 +49,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
      * @param queueWaiting the backlog of its message queues
      * @param queueOldestAgeMs of the queues whose messages should not wait
      * @param linkBytes what the links to all its remotes have carried this month
+     * @param fallback names the fallback servers that it uses. It is not stored, because it is soon outdated.
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Instance(
@@ -58,9 +60,10 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
             @Nullable Instant certificateExpiry,
             @Nullable Long queueWaiting,
             @Nullable Long queueOldestAgeMs,
-            @Nullable Long linkBytes) {
+            @Nullable Long linkBytes,
+            @JsonIgnore @Nullable String fallback) {
 
-        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null, null, null);
+        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null, null, null, null);
     }
 
     /** The fields are those of the status message. */
@@ -107,7 +110,8 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
                 message.hasNonNull("certificate_expiry") ? time(message, "certificate_expiry", ANY_YEAR) : null,
                 optionalCount(message, "queue_waiting"),
                 optionalCount(message, "queue_oldest_age_ms"),
-                optionalCount(message, "link_bytes"));
+                optionalCount(message, "link_bytes"),
+                message.hasNonNull("fallback") ? text(message, "fallback") : null);
     }
 
     private static @Nullable Long optionalCount(JsonNode message, String field) {

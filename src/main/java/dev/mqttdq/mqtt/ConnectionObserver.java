@@ -59,5 +59,10 @@ public interface ConnectionObserver {
         return false;
     }
 
+    /** Whether another of the broker's servers has become current. */
+    default boolean isLeaving(ConnectionSettings settings) {
+        return false;
+    }
+
     default void closed(MqttConnection connection) {}
 }

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt;
 
+import dev.mqttdq.config.settings.ServerAddress;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -9,20 +10,22 @@ import org.jspecify.annotations.Nullable;
  * Optional client behaviour.
  *
  * @param minBytesPerSecond the slowest rate at which buffered outgoing data is assumed to drain
- * @param rotation selects the server and its first address; advances with each failed attempt
+ * @param server one of the broker's servers; null leaves the choice to a {@code SupervisedConnection}
+ * @param rotation selects the first address of the server; advances with each failed attempt
  * @param marker identifies a persistent session that is to be resumed later; null for none
  * @param observer is set by the {@code Network}
  */
 public record ConnectionOptions(
         Set<Feature> features,
         int minBytesPerSecond,
+        @Nullable ServerAddress server,
         int rotation,
         @Nullable SessionMarker marker,
         ConnectionObserver observer) {
 
     /** The rate is one connection's share of a 64 kbit/s link with the default pool of four. */
     public static final ConnectionOptions DEFAULT =
-            new ConnectionOptions(Set.of(), 2_000, 0, null, ConnectionObserver.NONE);
+            new ConnectionOptions(Set.of(), 2_000, null, 0, null, ConnectionObserver.NONE);
 
     /** All are off by default. */
     public enum Feature {
@@ -36,8 +39,6 @@ public record ConnectionOptions(
          */
         ANNOUNCE_PACKET_LIMIT,
         TOPIC_ALIASES,
-        /** Use no fallback server. */
-        PRIMARY_ONLY,
         /** Share one connection with the other publishers that use this client ID and feature. */
         SHARE_CLIENT_ID,
         /** The broker should have a stored session, and gets time to load it before its CONNACK. */
@@ -59,22 +60,26 @@ public record ConnectionOptions(
         Set<Feature> changed = Stream.of(Feature.values())
                 .filter(each -> each == feature ? enabled : has(each))
                 .collect(Collectors.toUnmodifiableSet());
-        return new ConnectionOptions(changed, minBytesPerSecond, rotation, marker, observer);
+        return new ConnectionOptions(changed, minBytesPerSecond, server, rotation, marker, observer);
     }
 
     public ConnectionOptions withMinBytesPerSecond(int rate) {
-        return new ConnectionOptions(features, rate, rotation, marker, observer);
+        return new ConnectionOptions(features, rate, server, rotation, marker, observer);
     }
 
     public ConnectionOptions withMarker(@Nullable SessionMarker other) {
-        return new ConnectionOptions(features, minBytesPerSecond, rotation, other, observer);
+        return new ConnectionOptions(features, minBytesPerSecond, server, rotation, other, observer);
     }
 
     public ConnectionOptions withRotation(int position) {
-        return new ConnectionOptions(features, minBytesPerSecond, position, marker, observer);
+        return new ConnectionOptions(features, minBytesPerSecond, server, position, marker, observer);
     }
 
     public ConnectionOptions withObserver(ConnectionObserver other) {
-        return new ConnectionOptions(features, minBytesPerSecond, rotation, marker, other);
+        return new ConnectionOptions(features, minBytesPerSecond, server, rotation, marker, other);
+    }
+
+    ConnectionOptions withServer(ServerAddress other) {
+        return new ConnectionOptions(features, minBytesPerSecond, other, rotation, marker, observer);
     }
 }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,22 +90,33 @@ public record ConnectionSettings(
                 broker, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, will, other);
     }
 
-    /** A subscriber's session exists on one server only. */
-    public List<ServerAddress> servers() {
-        return receiving() || options.has(ConnectionOptions.Feature.PRIMARY_ONLY)
-                ? List.of(broker.broker())
-                : broker.servers();
+    /** The server of this attempt: the primary, unless one was chosen. */
+    public ServerAddress server() {
+        return Objects.requireNonNullElse(options.server(), broker.broker());
     }
 
-    /** The server of this attempt. */
-    public ServerAddress server() {
-        return servers().get(Math.floorMod(options.rotation(), servers().size()));
+    public ConnectionSettings at(ServerAddress server) {
+        return with(options.withServer(server));
+    }
+
+    /** The settings of an extra connection that leaves no will and, if the session is persistent, does not change it. */
+    public ConnectionSettings passive() {
+        return withWill(null)
+                .with(options.withMarker(null)
+                        .with(ConnectionOptions.Feature.CLEAN_START, false)
+                        .withObserver(ConnectionObserver.NONE));
+    }
+
+    /** The client ID of a second connection beside this one. */
+    public String probeClientId() {
+        // MQTT 3.1 allows 23 bytes.
+        return version == ProtocolVersion.V3 ? "probe-" + ClientIdHash.of(clientId) : clientId + "-probe";
     }
 
     /** The server's addresses in the order for this attempt: each attempt at that server starts with the next one. */
     public <T> List<T> rotated(List<T> addresses) {
         List<T> rotated = new ArrayList<>(addresses);
-        Collections.rotate(rotated, -(options.rotation() / servers().size()));
+        Collections.rotate(rotated, -options.rotation());
         return rotated;
     }
 

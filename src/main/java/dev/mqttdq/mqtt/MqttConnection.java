@@ -28,9 +28,11 @@ public interface MqttConnection {
     /**
      * Prepares a planned reconnect, so that it loses and repeats no message of any user of the connection. This takes a
      * bounded time, and never fails. The connection carries no messages afterwards and may be closed, without an event
-     * for the listener. So the caller must then call {@link #disconnectAll}.
+     * for the listener. So the caller must then {@link #disconnect}, which makes the other users reconnect too.
+     *
+     * @param why continues "reconnecting" in the log of those users
      */
-    default CompletableFuture<?> finishExchanges() {
+    default CompletableFuture<?> finishExchanges(String why) {
         return CompletableFuture.completedFuture(null);
     }
 
@@ -44,12 +46,4 @@ public interface MqttConnection {
 
     /** Closes immediately. */
     void abort();
-
-    /**
-     * Like {@link #disconnect}, but other users of a shared connection reconnect too, so that new credentials take
-     * effect.
-     */
-    default void disconnectAll() {
-        disconnect();
-    }
 }

@@ -16,6 +16,9 @@ public interface SubscribingConnection extends MqttConnection {
     /** Unsubscribing from it gets a response from a broker that ignores pings. */
     String UNUSED_FILTER = "mqtt-dq/unused";
 
+    /** MQTT does not announce a broker's in-flight window. This is RabbitMQ's, the smallest default that we know. */
+    int ASSUMED_WINDOW = 10;
+
     /**
      * Subscribes; in MQTT 5 with Retain As Published and No Local.
      *

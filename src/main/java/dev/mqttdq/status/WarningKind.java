@@ -52,6 +52,7 @@ public enum WarningKind implements Labelled {
     BATCH_OVERHEAD(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.DAILY),
 
     // The connections to a broker
+    FALLBACK_SERVER(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     PROTOCOL_DOWNGRADED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     SINGLE_CONNECTION(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     CONNECTIONS_DISPLACED(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.HOURLY),

@@ -31,6 +31,7 @@ final class Probe {
 
     private final BridgeSettings bridge;
     private final BrokerSettings source;
+    private final BrokerSettings remote;
     private final Route route;
     private final Verifier.Request request;
     private final BridgeProgress progress;
@@ -49,6 +50,7 @@ final class Probe {
     Probe(
             BridgeSettings bridge,
             BrokerSettings source,
+            BrokerSettings remote,
             Route route,
             Verifier.Request request,
             BridgeProgress progress,
@@ -57,6 +59,7 @@ final class Probe {
             Deadline deadline) {
         this.bridge = bridge;
         this.source = source;
+        this.remote = remote;
         this.route = route;
         this.request = request;
         this.progress = progress;
@@ -80,7 +83,7 @@ final class Probe {
             return runUnobserved("observation is disabled");
         }
         Target target = new Target(
-                bridge.remote(),
+                remote,
                 bridge.protoVer(),
                 bridge.clientidPrefix(),
                 Objects.requireNonNullElse(bridge.batch().topic(), bridge.remoteTopic(request.topic())),
@@ -147,9 +150,6 @@ final class Probe {
     private Verification diagnose(ProbeConnection observer) {
         if (bridge.batch().receipts()) {
             return confirmedByReceipt();
-        }
-        if (bridge.remote().servers().size() > 1 && tally.delivered() == 0) {
-            return unverified("the bridge may be connected to a fallback server");
         }
         Optional<String> refusal;
         try {

@@ -7,6 +7,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Route;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.validation.PublishAccess;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.MqttListener;
@@ -114,7 +115,8 @@ final class ProbeVerifier implements Verifier {
                 bridge,
                 () -> new Probe(
                                 bridge,
-                                listener.sourceOf(bridge),
+                                atCurrentServer(listener.sourceOf(bridge)),
+                                atCurrentServer(bridge.remote()),
                                 route,
                                 request,
                                 new BridgeProgress(bridge.name(), bridges, cluster),
@@ -122,6 +124,10 @@ final class ProbeVerifier implements Verifier {
                                 tls,
                                 deadline)
                         .run());
+    }
+
+    private BrokerSettings atCurrentServer(BrokerSettings broker) {
+        return broker.withServer(network.currentServer(broker));
     }
 
     private Verification testFirstHop(BridgeSettings bridge, Request request, Deadline deadline) {

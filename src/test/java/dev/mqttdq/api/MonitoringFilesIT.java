@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.api.metrics.CertificateMetrics;
 import dev.mqttdq.api.metrics.FleetMetrics;
+import dev.mqttdq.api.metrics.ServersInUse;
 import dev.mqttdq.manual.ManualPage;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Programs;
@@ -102,7 +103,7 @@ class MonitoringFilesIT {
         // FleetIT checks that these are exported.
         FleetMetrics.names().forEach(metrics::remove);
         // These exist only with TLS; see CertificateExpiryIT.
-        metrics.removeAll(Set.of(CertificateMetrics.EXPIRY, CertificateMetrics.EXPIRING));
+        metrics.removeAll(Set.of(CertificateMetrics.EXPIRY, CertificateMetrics.EXPIRING, ServersInUse.METRIC));
         // These exist only in a StatefulSet; see KubernetesIT.
         metrics.removeAll(Set.of("mqtt_dq_cluster_configured_replicas", "mqtt_dq_cluster_undrained_replicas"));
         Set<String> labels = find(LABELS, text);

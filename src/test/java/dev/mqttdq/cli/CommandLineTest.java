@@ -230,7 +230,6 @@ class CommandLineTest {
                         "c.conf:11: topic devices/# out 1 \"\" site7/: forwarded with up to QoS 2",
                         "strip_prefix = \"odd-y/\"",
                         "fallback_servers = [\"c.example.com:1884\"]",
-                        "b.conf:7: address b.example.com c.example.com:1884: WARNING: only the first address",
                         "b.conf:10: bridge_protocol_version mqttv311: WARNING: MQTT 5 is tried first")
                 .doesNotContain("password a \"b\"");
         Configuration configuration = ConfigurationLoader.ofFile(Path.of(file(imported)), null, name -> null);

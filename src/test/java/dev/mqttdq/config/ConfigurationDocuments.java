@@ -48,7 +48,7 @@ final class ConfigurationDocuments {
     /** Settings that have a table of their own, by its marker. The table of their section lists the rest. */
     static final Map<String, List<String>> SUBTABLES = Map.of(
             "remotes/publishing",
-            List.of("connections", "fallback_servers", "primary_retry_s", "max_bytes_per_second", "topic_aliases"),
+            List.of("connections", "max_bytes_per_second", "topic_aliases"),
             "remotes/subscribing",
             List.of(
                     "proto_ver",
@@ -236,8 +236,7 @@ final class ConfigurationDocuments {
         }
         Map<String, Setting> ofBridge = sections().get("bridges").fields();
         // These are the settings that BrokerSettings.forSubscribing() omits.
-        String forPublishing =
-                "connections|fallback_servers|primary_retry_s|max_bytes_per_second|topic_aliases|.*max_retained_rate";
+        String forPublishing = "connections|max_bytes_per_second|topic_aliases|.*max_retained_rate";
         if (setting.key().replaceFirst("^local\\.", "").matches(forPublishing)) {
             return word(ofBridge.get("remote"));
         }

@@ -216,15 +216,17 @@ class RemoteLinkIT {
                         .build(directory))) {
             await().until(() -> fallback.address().equals(bridge.connector().server()));
             // A refused probe leaves the connection alone.
-            primary.awaitReceived(CONNECT, 3);
-            assertThat(fallback.connections()).isOne();
+            int opened = fallback.connections();
+            primary.awaitReceived(CONNECT, primary.received(CONNECT).size() + 4);
+            assertThat(fallback.connections()).isEqualTo(opened);
 
             fallback.pause(TcpProxy.Direction.TO_CLIENT);
             bridge.appendEach("t", 0, 20, Qos.AT_LEAST_ONCE);
             peer.awaitReceived(PUBLISH, 5);
             primary.on(CONNECT, Reaction.ANSWER);
-            primary.awaitReceived(MqttMessageType.DISCONNECT, 2);
-            assertThat(primary.received(PUBLISH)).isEmpty();
+            primary.awaitReceived(MqttMessageType.DISCONNECT, 1);
+            await().during(Duration.ofSeconds(1))
+                    .until(() -> primary.received(PUBLISH).isEmpty());
             fallback.resume();
             bridge.awaitDrained();
 

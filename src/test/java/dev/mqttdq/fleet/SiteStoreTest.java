@@ -33,7 +33,10 @@ class SiteStoreTest {
             true,
             TIME,
             new Report(
-                    TIME, "0.5.0", List.of(), new Report.Instance("1f", "rejected", "9c", 7L, TIME, null, null, null)),
+                    TIME,
+                    "0.5.0",
+                    List.of(),
+                    new Report.Instance("1f", "rejected", "9c", 7L, TIME, null, null, null, null)),
             true);
 
     @TempDir

@@ -22,7 +22,7 @@ class SiteTest {
     })
     void lowDiskSpaceAndAnExpiredCertificateNeedAttention(long megabytes, int days, @Nullable String reason) {
         Report.Instance instance = new Report.Instance(
-                null, null, null, megabytes << 20, NOW.plus(Duration.ofDays(days)), null, null, null);
+                null, null, null, megabytes << 20, NOW.plus(Duration.ofDays(days)), null, null, null, null);
         Site site = new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(), instance), false);
 
         assertThat(site.reason()).isEqualTo(reason);
@@ -32,7 +32,7 @@ class SiteTest {
     @Test
     void anOldBacklogOfAQueueMakesASiteBehind() {
         long hour = Duration.ofHours(1).toMillis();
-        Report.Instance instance = new Report.Instance(null, null, null, null, null, 5L, hour, null);
+        Report.Instance instance = new Report.Instance(null, null, null, null, null, 5L, hour, null, null);
         Site site = new Site("a", true, NOW, new Report(NOW, "1", List.of(), instance), false);
 
         assertThat(site.status(NOW.minusSeconds(60))).isEqualTo(Site.Status.BEHIND);
@@ -41,7 +41,7 @@ class SiteTest {
     @Test
     void aFailingBridgeDoesNotHideTheProblemOfItsSite() {
         Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0);
-        Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null, null, null, null);
+        Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null, null, null, null, null);
 
         assertThat(new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(down), instance), false).reason())
                 .isEqualTo("only 40 MB of disk space are free; up: disconnected");

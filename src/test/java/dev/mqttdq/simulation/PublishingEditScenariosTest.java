@@ -37,14 +37,7 @@ class PublishingEditScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "max_bytes_per_second = 100000",
-                "fallback_servers = [\"127.0.0.1:9\"]",
-                "fallback_servers = [\"127.0.0.1:9\"], primary_retry_s = 5",
-                "topic_aliases = false",
-                "connections = 1"
-            })
+    @ValueSource(strings = {"max_bytes_per_second = 100000", "topic_aliases = false", "connections = 1"})
     void aSettingForPublishingKeepsBridgesAndQueuesSubscribed(String setting) {
         String settings = DOWN + "queues.declare.q { source = cloud, topic_filter = \"jobs/#\" }\n";
         site.start(settings);

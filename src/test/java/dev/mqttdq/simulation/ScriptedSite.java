@@ -48,6 +48,9 @@ final class ScriptedSite implements AutoCloseable {
 
     private static final int LOCAL_PORT = 1883;
 
+    private static final int STANDBY_PORT = 1885;
+    static final String STANDBY = "127.0.0.1:" + STANDBY_PORT;
+
     /** Longer than the reconnect back-off and the waits of a restore. */
     private static final Duration QUIET_TIME = Duration.ofMinutes(2);
 
@@ -59,6 +62,9 @@ final class ScriptedSite implements AutoCloseable {
 
     /** A test may replace it before the start. */
     Link uplink = new Link(scheduler, cloud, Duration.ofMillis(20));
+
+    /** The link to a fallback server at {@link #STANDBY}. A test may replace it before the start. */
+    Link standbyLink = uplink;
 
     final Link loopback = new Link(scheduler, local, Duration.ofMillis(1));
     private final AnnotationConfigApplicationContext context =
@@ -125,8 +131,7 @@ final class ScriptedSite implements AutoCloseable {
     void begin(String settings) {
         Configuration configuration = load(settings);
         active = new ScriptedBridges.Reloadable(configuration);
-        SimulatedPlatform process =
-                new SimulatedPlatform(scheduler, random, port -> port == LOCAL_PORT ? loopback : uplink);
+        SimulatedPlatform process = new SimulatedPlatform(scheduler, random, this::linkTo);
         platform = process;
         if (!rebooted) {
             disk = new SimulatedDisk(data(), create("links-" + ++starts), random);
@@ -169,6 +174,14 @@ final class ScriptedSite implements AutoCloseable {
                         new ListenerAssembly(active::current, queues, flows, engine.catalog(), network, loop, 16 << 20);
             }
         }
+    }
+
+    private Link linkTo(int port) {
+        return switch (port) {
+            case LOCAL_PORT -> loopback;
+            case STANDBY_PORT -> standbyLink;
+            default -> uplink;
+        };
     }
 
     private Configuration load(String settings) {

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -123,6 +124,14 @@ class FleetController {
                 || (report != null && report.version().toLowerCase(Locale.ROOT).contains(text));
     }
 
+    /** A fallback server is named, although it does not degrade the site. */
+    private static @Nullable String reason(Site site) {
+        return Stream.of(site.reason(), site.instance().fallback())
+                .filter(Objects::nonNull)
+                .reduce((problem, fallback) -> problem + "; " + fallback)
+                .orElse(null);
+    }
+
     private static FleetResponse.SiteRow row(Site site, FleetView view) {
         Report report = site.report();
         Instant contact = site.lastContact();
@@ -140,7 +149,7 @@ class FleetController {
                 site.hasLowDisk(),
                 site.instance().linkBytes(),
                 site.instance().certificateExpiry(),
-                site.reason(),
+                reason(site),
                 site.bridges());
     }
 }

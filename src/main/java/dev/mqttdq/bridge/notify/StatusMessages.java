@@ -249,6 +249,11 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             message.put("version", Objects.requireNonNullElse(version, "development"));
             message.put("time", clock.instant().truncatedTo(ChronoUnit.SECONDS).toString());
             message.putAll(instance.fields());
+            List<String> fallbacks =
+                    network.fallbackNotices(properties.current().brokers());
+            if (!fallbacks.isEmpty()) {
+                message.put("fallback", String.join("; ", fallbacks));
+            }
             message.put("bridges", now.stream().map(StatusMessages::bridge).toList());
             return JSON.writeValueAsBytes(message);
         }

@@ -157,7 +157,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     @Override
     public void disconnected(RemoteException reason) {
         connection = null;
-        connectionWarning = reason.reason() == Reason.REASON_CODE || reason.isClosedConnect()
+        connectionWarning = reason.isRefusedConnect()
                 ? "notify.at: %s does not accept the connection for %s messages (%s); check that it is running, and allows this client and a retained will on %s"
                         .formatted(broker.displayName(), channel.label(), reason.getMessage(), Printable.of(topic))
                 : null;

@@ -54,6 +54,7 @@ public final class Migration {
             "local-sessions.properties.owners",
             "local-sessions.properties.shared",
             "local-sessions.properties.protocols",
+            "local-sessions.properties.servers",
             "local-sessions.properties.exclusive",
             "server-versions.properties",
             "queue-sessions.properties",
@@ -61,6 +62,7 @@ public final class Migration {
             "queue-sessions.properties.node-drops",
             "queue-sessions.properties.owners",
             "queue-sessions.properties.protocols",
+            "queue-sessions.properties.servers",
             "audit.log");
     private static final List<String> DOCUMENT_GROUPS =
             List.of("fleet", "bridge.filters", RemoteHistory.GROUP, PositionStore.GROUP, "history", "queue-history");

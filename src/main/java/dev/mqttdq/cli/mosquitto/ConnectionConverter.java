@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionConverter {
 
     /** mosquitto tries every 5 s, but only opens a socket; a check here is a whole MQTT connection. */
-    private static final int PRIMARY_RETRY_SECONDS = 30;
 
     /** mosquitto raises a lower value, including 0. */
     private static final int MIN_KEEPALIVE_SECONDS = 5;
@@ -269,7 +268,7 @@ final class ConnectionConverter {
         }
     }
 
-    /** Returns whether the ID is kept exactly, which needs a single connection to a single address. */
+    /** Returns whether the ID is kept exactly, which needs a single connection. */
     private boolean convertClientId(int incomingBridges) {
         Optional<Directive> id = connection.last("remote_clientid");
 
@@ -277,8 +276,7 @@ final class ConnectionConverter {
         boolean avoidsEchoes = bidirectional && rules.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2);
         if ((id.isEmpty() && !avoidsEchoes)
                 || incomingBridgesOverlap()
-                || namedVersion().equals(Optional.of("v3"))
-                || addresses(use("address").orElseThrow()).size() > 1) {
+                || namedVersion().equals(Optional.of("v3"))) {
             return false;
         }
         used.add("remote_clientid");
@@ -305,23 +303,11 @@ final class ConnectionConverter {
                 use("address").orElseThrow(() -> connection.header().invalid("missing address"));
         List<String> addresses = addresses(directive);
         remote.put("server", addresses.get(0));
-        if (addresses.size() > 1 && (rules.isEmpty() || rules.stream().anyMatch(TopicRule::outgoing))) {
+        if (addresses.size() > 1) {
             remote.put("fallback_servers", addresses.subList(1, addresses.size()));
-            use("round_robin")
-                    .filter(Directive::isTrue)
-                    .ifPresentOrElse(
-                            option -> remote.comment(
-                                    option.describe(
-                                            "a working connection is kept, but the first address is tried first when it closes")),
-                            () -> {
-                                remote.put("primary_retry_s", PRIMARY_RETRY_SECONDS);
-                                remote.comment(
-                                        directive.describe("the first address is checked every " + PRIMARY_RETRY_SECONDS
-                                                + " s while another is in use, with a client ID that ends in -probe"));
-                            });
-        }
-        if (addresses.size() > 1 && rules.stream().anyMatch(rule -> !rule.outgoing())) {
-            remote.comment(directive.describe("WARNING: only the first address is used for incoming topics"));
+            if (use("round_robin").filter(Directive::isTrue).isPresent()) {
+                remote.put("primary_retry_s", 0);
+            }
         }
     }
 

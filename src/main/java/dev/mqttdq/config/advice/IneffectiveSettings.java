@@ -217,7 +217,7 @@ final class IneffectiveSettings {
                         any -> subscribes || resumes,
                         asSource + ", or remote_session = persistent"),
                 new Rule<>(
-                        "fallback_servers|max_bytes_per_second|connections|topic_aliases",
+                        "max_bytes_per_second|connections|topic_aliases",
                         any -> publishes,
                         "a bridge that publishes to this " + (broker.isLocal() ? "broker" : "remote")),
                 new Rule<>(

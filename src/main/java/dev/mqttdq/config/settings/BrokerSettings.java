@@ -242,11 +242,10 @@ public record BrokerSettings(
     /**
      * How the network path to a broker is used.
      *
-     * @param fallbackServers Further {@code host:port} addresses for publishing, tried in turn after a failed
-     *     connection attempt, with the same credentials and TLS settings. Subscriptions use only {@code server}, which
-     *     holds their session.
+     * @param fallbackServers Standby {@code host:port} addresses, in order of preference, with the same credentials and
+     *     TLS settings. All publishing and subscribing moves to one if {@code server} fails while the link works.
      * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and
-     *     return to it when it accepts a connection. Unset: stay on the fallback until its connection closes.
+     *     return to it when it accepts a connection. 0: stay until the fallback server fails.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
      *     broker, which also retry a refused TCP connection every 100 to 250 ms.
      * @param maxConnectsPerMinute Limit on the connects of each client ID in any 60 seconds, for brokers that ban
@@ -262,7 +261,10 @@ public record BrokerSettings(
      */
     public record LinkSettings(
             @Nullable List<ServerAddress> fallbackServers,
-            @Name("primary_retry_s") @Min(1) @Nullable Duration primaryRetry,
+
+            @Quiet @Name("primary_retry_s") @DefaultValue("30") @Min(0)
+            Duration primaryRetry,
+
             @Name("max_reconnect_delay_s") @Min(1) @Nullable Duration maxReconnectDelay,
             @Quiet @DefaultValue("0") @Min(0) int maxConnectsPerMinute,
             @Quiet @DefaultValue("0") @Min(0) long maxBytesPerSecond,
@@ -270,7 +272,12 @@ public record BrokerSettings(
             @Quiet @DefaultValue("true") boolean topicAliases,
             @Quiet @DefaultValue("true") boolean requireSiteTags) {
 
-        public static final LinkSettings DEFAULT = new LinkSettings(null, null, null, 0, 0, null, true, true);
+        public static final LinkSettings DEFAULT =
+                new LinkSettings(null, Duration.ofSeconds(30), null, 0, 0, null, true, true);
+
+        public boolean returnsToPrimary() {
+            return !primaryRetry.isZero();
+        }
     }
 
     /** Whether there is a password, and it leaves this machine. An unset variable counts: the service may have it. */
@@ -290,8 +297,8 @@ public record BrokerSettings(
     /** These settings with defaults for those that no subscribing connection uses, even if publishers share it. */
     public BrokerSettings forSubscribing() {
         LinkSettings subscribing = new LinkSettings(
-                null,
-                null,
+                link.fallbackServers(),
+                link.primaryRetry(),
                 link.maxReconnectDelay(),
                 link.maxConnectsPerMinute(),
                 0,

@@ -482,10 +482,6 @@ public final class ConfigurationRules {
                 checkSharedSession(key, earlier, subscribers.get(i));
             }
         }
-        if (broker.servers().size() > 1) {
-            findings.warn(broker.key() + ".fallback_servers is not used, because the session of " + key
-                    + " exists on one server");
-        }
     }
 
     private void checkSharedSession(String key, BridgeSettings one, BridgeSettings other) {

@@ -13,7 +13,6 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -63,9 +62,7 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
                         runtime.network().nextIoThread(),
-                        // The senders are at the server that delivers their batches, not at a fallback.
                         () -> ConnectionSettings.ofPublisher(source, source.protoVer(), clientId, source.keepalive())
-                                .with(ConnectionOptions.DEFAULT.with(ConnectionOptions.Feature.PRIMARY_ONLY, true))
                                 .negotiatingVersion(),
                         new BackOff(runtime.network().random()),
                         this)

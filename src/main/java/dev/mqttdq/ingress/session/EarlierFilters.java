@@ -42,7 +42,15 @@ final class EarlierFilters {
 
     /** Call it only after the current filters are granted, or messages that match both would be missed. */
     void remove(ConnectionScope scope) {
-        catchUp(scope, true, () -> unsubscribe(scope, filters, () -> store.confirmOnly(subscription)));
+        catchUp(scope, true, () -> unsubscribe(scope, filters, () -> forget(scope)));
+    }
+
+    /** The session at the primary server outlasts a failover, so the filters stay stored until it has lost them too. */
+    private void forget(ConnectionScope scope) {
+        if (filters.isEmpty()
+                || scope.connection().server().equals(subscription.source().broker())) {
+            store.confirmOnly(subscription);
+        }
     }
 
     /**

@@ -89,7 +89,9 @@ final class FilterSubscriber {
         // A filter that a new one overlaps needs an identifier, so it is requested again.
         boolean keep =
                 subscription.resubscribingReplays(scope.connack().features().version()) && !usesIdentifiers(scope);
-        List<TopicFilter> held = keep ? granted : List.of();
+        // The grants do not say which server has given them.
+        boolean hasOneServer = subscription.source().servers().size() == 1;
+        List<TopicFilter> held = keep && hasOneServer ? granted : List.of();
         if (!scope.isV5()
                 && subscription.filters().stream()
                         .anyMatch(filter ->

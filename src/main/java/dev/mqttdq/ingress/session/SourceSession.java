@@ -7,6 +7,7 @@ import dev.mqttdq.ingress.session.monitor.ResumedBacklog;
 import dev.mqttdq.ingress.session.monitor.SourceDeadline;
 import dev.mqttdq.ingress.session.stored.Grants;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
+import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.SerialLoop;
@@ -17,6 +18,7 @@ import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
+import dev.mqttdq.mqtt.client.SessionServers;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -53,6 +55,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final SessionDrain drain;
     private final PaceWatch pace;
     private final SupervisedConnection supervisor;
+    private final SessionServers servers;
     private final GrantChecks checks;
     private final ResumedBacklog backlog = new ResumedBacklog();
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
@@ -94,6 +97,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         drain = new SessionDrain(subscription, context, intake, this::drained);
         pace = new PaceWatch(subscription, context, intake);
         checks = new GrantChecks(subscription, context.monitor());
+        SessionStore store = context.store();
+        servers = new SessionServers(
+                source,
+                context.runtime(),
+                store.servers(subscription),
+                used -> store.recordServers(subscription, used));
         Network network = context.runtime().network();
         supervisor = SupervisedConnection.subscribing(
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
@@ -124,10 +133,16 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     }
 
     private ConnectionSettings connectionSettings() {
-        ConnectionSettings settings = subscription.sessionSettings(sessionExpiry());
+        ConnectionSettings settings =
+                subscription.sessionSettings(sessionExpiry()).at(servers.next());
         boolean persistent = !settings.sessionExpiry().isZero();
-        cleanStart = deadline != null && (!persistent || deadline.needsCleanStart());
-        boolean expected = persistent && !cleanStart && context.store().exists(subscription);
+        boolean sameServer = settings.server().equals(servers.last());
+        // The age of the messages in a session at another server is unknown.
+        cleanStart = deadline != null && (!persistent || !sameServer || deadline.needsCleanStart());
+        // A server that has been left must not hold the session up for long.
+        boolean isCurrent = settings.server().equals(context.runtime().network().currentServer(settings.broker()));
+        boolean expected =
+                persistent && !cleanStart && isCurrent && context.store().exists(subscription);
         return settings.with(settings.options()
                 .with(ConnectionOptions.Feature.EXPECTS_SESSION, expected)
                 .with(ConnectionOptions.Feature.CLEAN_START, cleanStart));
@@ -209,6 +224,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = false;
         abandonAttempt();
         supervisor.stop();
+        servers.disconnected(null);
         stopPings();
         stopDropWatch();
         grants.resume();
@@ -332,6 +348,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             ended();
             return;
         }
+        boolean moved = !connection.server().equals(servers.last());
+        servers.connected(
+                connection, subscription.sessionSettings(subscription.source().sessionExpiry()));
+        if (moved && context.primary()) {
+            context.dropWatch().serverChanged();
+        }
         if (deadline != null && !beginDeadline(deadline, connection, connack)) {
             return;
         }
@@ -345,9 +367,13 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             pace.noBacklog();
         }
         boolean hadSession = context.store().exists(subscription);
-        checks.connected(connack, hadSession && !discarded, banned);
+        checks.connected(connack, hadSession && !discarded && !moved, banned);
+        boolean returned =
+                moved && connection.server().equals(subscription.source().broker());
         if (hadSession && discarded) {
             checks.sessionDiscarded();
+        } else if (returned && !connack.sessionPresent() && !sessionExpiry().isZero()) {
+            checks.primaryLacksSession();
         }
         discarded = false;
         banned = false;
@@ -397,6 +423,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
+        servers.disconnected(reason);
         stopPings();
         banned |= reason.suggestsBan();
         arrivalsAtLastCheck = intake.arrivals();

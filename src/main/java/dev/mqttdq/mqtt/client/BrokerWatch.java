@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.ConnectionObserver;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -61,6 +62,7 @@ final class BrokerWatch implements ConnectionObserver {
     private final LoginLimit loginLimit;
     private final Consumer<BrokerSettings> onOutage;
     private final ConnectThrottle throttle = new ConnectThrottle();
+    private final Failover failover;
     private final Ban ban = new Ban();
     private final AtomicInteger retryRequests = new AtomicInteger();
 
@@ -84,6 +86,9 @@ final class BrokerWatch implements ConnectionObserver {
     private int unconfirmed;
     private InflightLimit inflightLimit;
 
+    /** The server to which the two fields above apply. */
+    private ServerAddress learnedAt;
+
     /** The settings at the last ban; null if there was none. */
     private @Nullable BrokerSettings banning;
 
@@ -94,10 +99,16 @@ final class BrokerWatch implements ConnectionObserver {
             Consumer<BrokerSettings> onOutage) {
         this.onOutage = onOutage;
         inflightLimit = InflightLimit.none(broker);
+        learnedAt = broker.broker();
         displayName = broker.displayName();
         nanoTime = ioThread::nanoTime;
         registry = new WarningRegistry(broker.key(), log, nanoTime);
+        failover = new Failover(ioThread);
         loginLimit = new LoginLimit(broker, connections.values(), ioThread, random);
+    }
+
+    Failover failover() {
+        return failover;
     }
 
     ConnectThrottle throttle() {
@@ -153,7 +164,7 @@ final class BrokerWatch implements ConnectionObserver {
             return broker.link().clientid();
         }
         if (!settings.receiving() && loginLimit.appliesTo(broker)) {
-            ConnectionSettings source = loginLimit.sourceSessionFor(settings);
+            ConnectionSettings source = loginLimit.sourceSession();
             return source == null ? "\0only" : source.clientId();
         }
         int pooled = Network.pooledIndex(settings);
@@ -233,6 +244,11 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     @Override
+    public boolean isLeaving(ConnectionSettings settings) {
+        return !settings.server().equals(failover.server(settings.broker()));
+    }
+
+    @Override
     public synchronized int unconfirmedConnections() {
         return unconfirmed;
     }
@@ -245,7 +261,11 @@ final class BrokerWatch implements ConnectionObserver {
     @Override
     public synchronized Connack limit(MqttConnection connection, Connack announced) {
         BrokerSettings broker = of(connection).settings.broker();
-        if (!broker.subscribesLike(inflightLimit.broker())) {
+        if (!learnedAt.equals(failover.server(broker))) {
+            learnedAt = failover.server(broker);
+            unconfirmed = 0;
+            inflightLimit = InflightLimit.none(broker);
+        } else if (!broker.subscribesLike(inflightLimit.broker())) {
             inflightLimit = InflightLimit.none(broker);
         }
         return announced.withInflightAtMost(inflightLimit.messages(), inflightLimit.qos2());
@@ -269,7 +289,8 @@ final class BrokerWatch implements ConnectionObserver {
         if (closes.size() == MAX_CLOSES) {
             closes.remove(0);
         }
-        closes.add(new CloseDiagnosis.Close(now, facts, loginLimit.lost(watched, facts)));
+        boolean besideOwnConnect = loginLimit.lost(watched, facts) || isAlsoAtAnotherServer(watched.settings);
+        closes.add(new CloseDiagnosis.Close(now, facts, besideOwnConnect));
         diagnoses.values().removeIf(diagnosis -> now - diagnosis.untilNanos >= 0);
         Warning warning = CloseDiagnosis.of(
                 watched.settings.broker(), closes, loginLimit.isImposed() && !loginLimit.isChecking());
@@ -283,6 +304,15 @@ final class BrokerWatch implements ConnectionObserver {
         if (!warning.is(WarningKind.CLIENT_ID_CONFLICT)) {
             registry.raise(warning, visible);
         }
+    }
+
+    /** If the servers are nodes of a cluster, such a connection takes the session over. That is no conflict. */
+    private boolean isAlsoAtAnotherServer(ConnectionSettings lost) {
+        return isLeaving(lost)
+                || connections.values().stream()
+                        .map(other -> other.settings)
+                        .anyMatch(other -> other.clientId().equals(lost.clientId())
+                                && !other.server().equals(lost.server()));
     }
 
     /** Returns the diagnosis of this client's last disconnect; null if there is none. */
@@ -306,11 +336,14 @@ final class BrokerWatch implements ConnectionObserver {
     }
 
     /** Most severe first. */
-    synchronized List<Warning> warnings() {
+    synchronized List<Warning> warnings(BrokerSettings broker) {
         long now = nanoTime.getAsLong();
         List<Warning> warnings = new ArrayList<>(registry.active());
         if (loginLimit.isImposed() && !registry.isActive(WarningKind.CONNECTIONS_DISPLACED)) {
             warnings.add(0, loginLimit.warning());
+        }
+        if (throttle.hasConnection(failover.server(broker))) {
+            failover.warning(broker).ifPresent(warnings::add);
         }
         Warning banned = banning == null ? null : ban.warning(banning, now);
         if (banned != null) {

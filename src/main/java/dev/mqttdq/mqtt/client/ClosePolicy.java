@@ -247,9 +247,7 @@ public final class ClosePolicy {
             return REPLACING_DELAY;
         }
         if (state == State.UNREACHABLE) {
-            int servers = settings.servers().size();
-            // The back-off grows only when every server has failed.
-            return delays.after(++failedAttempts % servers == 0 ? backOffSteps() + failedAttempts / servers : 1);
+            return delays.after(backOffSteps() + ++failedAttempts);
         }
         failedAttempts = 0;
         unprovenConnections = 1 + Math.max(unprovenConnections, state == State.DISMISSED ? QUICK_RECONNECTS : 0);

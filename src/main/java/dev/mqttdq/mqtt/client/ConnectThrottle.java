@@ -65,6 +65,10 @@ final class ConnectThrottle {
         open.computeIfPresent(server, (any, count) -> count == 1 ? null : count - 1);
     }
 
+    synchronized boolean hasConnection(ServerAddress server) {
+        return open.containsKey(server);
+    }
+
     /** @param sockets an attempt that has opened several counts as many */
     synchronized void failed(ServerAddress server, RemoteException cause, int sockets, long startedAt, long now) {
         if (open.containsKey(server)) {

@@ -159,12 +159,6 @@ final class LoginLimit {
         }
     }
 
-    /** Null if there is none at the server of this attempt. */
-    @Nullable
-    ConnectionSettings sourceSessionFor(ConnectionSettings attempt) {
-        return attempt.server().equals(attempt.broker().broker()) ? sourceSession : null;
-    }
-
     @Nullable
     ConnectionSettings sourceSession() {
         return sourceSession;
@@ -226,8 +220,7 @@ final class LoginLimit {
     }
 
     private static ConnectionSettings secondConnection(ConnectionSettings open, @Nullable String clientId) {
-        return open.withClientId(
-                        clientId == null || clientId.equals(open.clientId()) ? ServerProbe.clientId(open) : clientId)
+        return open.withClientId(clientId == null || clientId.equals(open.clientId()) ? open.probeClientId() : clientId)
                 .withWill(null)
                 .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE));
     }

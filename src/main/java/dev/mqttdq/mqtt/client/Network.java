@@ -1,6 +1,7 @@
 package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
@@ -27,6 +28,7 @@ import dev.mqttdq.mqtt.shared.SharedPublisher;
 import dev.mqttdq.mqtt.shared.SharedSubscriber;
 import dev.mqttdq.mqtt.transport.TlsClients;
 import dev.mqttdq.status.Warning;
+import dev.mqttdq.status.WarningKind;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.List;
@@ -181,6 +183,10 @@ public final class Network implements AutoCloseable {
             return thread.ticker().nanoTime();
         }
 
+        void execute(Runnable task) {
+            thread.execute(task);
+        }
+
         void schedule(Duration delay, Runnable task) {
             var unused = thread.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
         }
@@ -274,7 +280,7 @@ public final class Network implements AutoCloseable {
 
         private PublishingConnection onOnlyConnection(
                 LoginLimit limit, ConnectionSettings settings, ConnectionListener<PublishingConnection> listener) {
-            ConnectionSettings source = limit.sourceSessionFor(settings);
+            ConnectionSettings source = limit.sourceSession();
             return new SharedPublisher(
                     withWill(onlyConnection(settings.broker(), source), limit),
                     source == null ? LoginLimit.withoutSession(settings) : inSession(source, settings),
@@ -294,8 +300,7 @@ public final class Network implements AutoCloseable {
                 return publisher(settings, listener);
             }
             LoginLimit limit = loginLimit(broker);
-            if (limit != null
-                    && onlyConnection(broker, limit.sourceSessionFor(settings)).isConnectedLike(settings)) {
+            if (limit != null && onlyConnection(broker, limit.sourceSession()).isConnectedLike(settings)) {
                 return onOnlyConnection(limit, settings, listener);
             }
             for (int index = 0; index < broker.connections(); index++) {
@@ -324,7 +329,8 @@ public final class Network implements AutoCloseable {
     private static ConnectionSettings inSession(ConnectionSettings session, ConnectionSettings publisher) {
         return ConnectionSettings.ofReceiver(publisher.broker(), session.clientId(), session.sessionExpiry())
                 .with(session.options()
-                        .withMinBytesPerSecond(publisher.options().minBytesPerSecond()));
+                        .withMinBytesPerSecond(publisher.options().minBytesPerSecond()))
+                .at(publisher.server());
     }
 
     /** The listener runs on an I/O thread whenever the last open connection to a broker is lost. It must not block. */
@@ -339,7 +345,22 @@ public final class Network implements AutoCloseable {
     /** The active conclusions about a broker, most severe first. */
     public List<Warning> warnings(BrokerSettings broker) {
         BrokerWatch watch = watches.get(watchKey(broker));
-        return watch == null ? List.of() : watch.warnings();
+        return watch == null ? List.of() : watch.warnings(broker);
+    }
+
+    /** Names each fallback server to which one of these brokers is connected. */
+    public List<String> fallbackNotices(List<BrokerSettings> brokers) {
+        return brokers.stream()
+                .flatMap(broker -> warnings(broker).stream())
+                .filter(warning -> warning.is(WarningKind.FALLBACK_SERVER))
+                .map(Warning::message)
+                .toList();
+    }
+
+    /** The server that all connections to this broker use now: its primary, or a fallback. */
+    public ServerAddress currentServer(BrokerSettings broker) {
+        BrokerWatch watch = watches.get(watchKey(broker));
+        return watch == null ? broker.broker() : watch.failover().server(broker);
     }
 
     public ProbeDrops probeDrops(BrokerSettings broker) {

@@ -44,7 +44,8 @@ public final class SharedSubscriptionProbe implements ConnectionListener<BrokerC
         SharedSubscriptionProbe probe = new SharedSubscriptionProbe(TOPIC_PREFIX + id, group);
         BrokerConnection connection = network.nextIoThread()
                 .dedicated(
-                        ConnectionSettings.ofReceiver(broker, broker.clientidPrefix() + "probe-" + id, Duration.ZERO),
+                        ConnectionSettings.ofReceiver(broker, broker.clientidPrefix() + "probe-" + id, Duration.ZERO)
+                                .at(network.currentServer(broker)),
                         ReceiveBudget.unlimited(),
                         probe,
                         (from, messages) -> probe.delivered.complete(true));

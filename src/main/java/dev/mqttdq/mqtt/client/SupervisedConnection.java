@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.client;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
@@ -38,7 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a connection to a broker, with a new {@link MqttConnection} for each attempt. Late events of a discarded
- * connection are ignored. Each attempt waits until it has no {@link ConnectDelay}.
+ * connection are ignored. Each attempt waits until it has no {@link ConnectDelay}. The connection moves when the
+ * {@link Failover} chooses another server.
  *
  * <p>Belongs to one {@link SerialLoop}, on which its listener runs. Any thread may call {@link #budgetWait} and
  * {@link #untilNextAttempt}.
@@ -69,6 +71,9 @@ public final class SupervisedConnection {
 
     private static final Duration CHECK_POLL = Duration.ofMillis(100);
 
+    /** Added to the time that a publisher waits for the check of the primary server. */
+    private static final Duration PRIMARY_WAIT = Duration.ofSeconds(1);
+
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
     private final ConnectionLog connectionLog;
@@ -91,7 +96,7 @@ public final class SupervisedConnection {
 
     // These belong to the current attempt or connection.
     private @Nullable Attempt<?> attempt;
-    private @Nullable ServerProbes probes;
+    private @Nullable VersionProbe versionProbe;
     private long connectedSince;
 
     // These belong to the latest attempt's broker and client ID. An auxiliary connection has only a budget.
@@ -238,8 +243,8 @@ public final class SupervisedConnection {
     }
 
     /**
-     * Lets the listener wait for its messages in flight before the connection returns to the primary server or to MQTT
-     * 5. It may discard a task, which is offered again after the next successful check.
+     * Lets the listener wait for its messages in flight before the connection moves to another server or to MQTT 5.
+     * It may discard a task, which is then offered again.
      */
     public SupervisedConnection reconnectingThrough(Executor whenIdle) {
         plannedReconnects = whenIdle;
@@ -248,7 +253,10 @@ public final class SupervisedConnection {
 
     private void reconnect(String why) {
         Attempt<?> current = attempt;
-        CompletableFuture<?> finished = current == null ? null : current.connection.finishExchanges();
+        if (current != null && current.finishing) {
+            return;
+        }
+        CompletableFuture<?> finished = current == null ? null : current.finish(why);
         if (finished == null || finished.isDone()) {
             reconnectNow(why);
             return;
@@ -264,7 +272,7 @@ public final class SupervisedConnection {
     private void reconnectNow(String why) {
         if (state != State.STOPPED) {
             Attempt<?> replaced = state == State.CONNECTED ? attempt : null;
-            stop(MqttConnection::disconnectAll);
+            stop();
             if (replaced != null) {
                 RemoteException reason = RemoteException.ownReconnect(why);
                 action = policy.closed(reason, replaced.settings, true, loop.nanoTime())
@@ -328,9 +336,7 @@ public final class SupervisedConnection {
 
     /** @param last the settings of the attempt or connection that has ended; null if this follows no close */
     private void connectWhenDue(@Nullable ConnectionSettings last) {
-        ConnectionSettings retried =
-                last == null ? null : last.with(last.options().withRotation(rotation));
-        ConnectDelay delay = delay(retried);
+        ConnectDelay delay = delay(last);
         if (delay == null) {
             wait = null;
             connect();
@@ -344,19 +350,21 @@ public final class SupervisedConnection {
         }
         pollAfter(delay.remaining(), () -> connectWhenDue(last));
         RemoteException cause = delay.cause();
-        if (retried != null && cause != null) {
-            adoptFailure(retried, cause);
+        if (last != null && cause != null) {
+            adoptFailure(last.server(), cause);
         }
     }
 
     /**
      * Returns null if the attempt may begin now; it then has the throttle's permit, if it needs one.
      *
-     * @param retried null if the attempt follows no close
+     * @param last null if the attempt follows no close
      */
-    private @Nullable ConnectDelay delay(@Nullable ConnectionSettings retried) {
+    private @Nullable ConnectDelay delay(@Nullable ConnectionSettings last) {
         long now = ioThread.nanoTime();
         ConnectionSettings next = nextSettings();
+        // The back-off of one server does not delay the first attempt at another.
+        ConnectionSettings retried = last != null && last.server().equals(next.server()) ? last : null;
         // An auxiliary connection may be stopped and started with each reconnect of a bridge.
         boolean needsToken = retried != null || !role.watched();
         ConnectBudget.Wait forBudget = budgetFor(next).request(next.broker(), needsToken, now);
@@ -396,14 +404,11 @@ public final class SupervisedConnection {
     }
 
     /** The failed attempt of another user stands for this one's. */
-    private void adoptFailure(ConnectionSettings retried, RemoteException cause) {
-        if (retried.servers().size() > 1) {
-            rotation++;
-        }
+    private void adoptFailure(ServerAddress server, RemoteException cause) {
         if (!outageReported) {
             outageReported = true;
             RemoteException reason = new RemoteException(cause.reason(), String.valueOf(cause.getMessage()));
-            connectionLog.disconnected(this, retried.server(), reason);
+            connectionLog.disconnected(this, server, reason);
             role.listener().disconnected(reason);
         }
     }
@@ -426,9 +431,16 @@ public final class SupervisedConnection {
 
     private ConnectionSettings nextSettings() {
         ConnectionSettings wanted = settings.get();
+        if (wanted.options().server() == null) {
+            wanted = wanted.at(failover(wanted).server(wanted.broker()));
+        }
         return wanted.with(wanted.options()
                 .withRotation(rotation)
                 .with(ConnectionOptions.Feature.DELAYED_CONNECT, policy.delaysConnect()));
+    }
+
+    private Failover failover(ConnectionSettings of) {
+        return ioThread.watch(of.broker()).failover();
     }
 
     /** An auxiliary connection is never shared, and keeps its budget even if its client ID changes. */
@@ -459,10 +471,57 @@ public final class SupervisedConnection {
         Attempt<?> next = new Attempt<>(now, observer, role);
         attempt = next;
         next.connection.connect();
+        if (now.broker().servers().size() > 1) {
+            followServer(next);
+        }
+    }
+
+    /** Moves an attempt or a connection when another server becomes current. */
+    private void followServer(Attempt<?> which) {
+        if (attempt != which) {
+            return;
+        }
+        loop.schedule(POLL, () -> followServer(which));
+        Failover failover = failover(which.settings);
+        ServerAddress current = failover.server(which.settings.broker());
+        String why = "to the server " + current;
+        if (which.connection.server().equals(current)) {
+            if (which.acceptedAtNanos != null) {
+                failover.poll(which.settings, lease);
+            }
+        } else if (state == State.CONNECTED) {
+            plannedReconnects.execute(() -> reconnect(why));
+        } else if (which.acceptedAtNanos != null || !current.equals(which.currentAtStart)) {
+            // An attempt that began after the change has chosen its server on purpose.
+            reconnect(why);
+        }
+    }
+
+    /**
+     * Whether a publisher must not use its new connection yet. After an outage, it gives the primary server about as
+     * long to accept a connection as the fallback server has taken.
+     */
+    private boolean awaitsServer(Attempt<?> which, long acceptedAtNanos) {
+        BrokerSettings broker = which.settings.broker();
+        if (which.settings.receiving() || broker.servers().size() == 1) {
+            return false;
+        }
+        Failover failover = failover(which.settings);
+        long waitNanos = 2 * (acceptedAtNanos - which.startedAtNanos) + PRIMARY_WAIT.toNanos();
+        boolean awaitsCheck = failover.awaitsPrimaryCheck(broker) && loop.nanoTime() - acceptedAtNanos < waitNanos;
+        return awaitsCheck || which.finishing || !which.connection.server().equals(failover.server(broker));
     }
 
     private <C extends MqttConnection> void connected(Attempt<C> which, Connack connack) {
         if (attempt != which || state != State.CONNECTING) {
+            return;
+        }
+        if (which.acceptedAtNanos == null) {
+            which.acceptedAtNanos = loop.nanoTime();
+            failover(which.settings).accepted(which.settings.broker(), which.connection.server());
+        }
+        if (awaitsServer(which, which.acceptedAtNanos)) {
+            timer = loop.schedule(CHECK_POLL, () -> connected(which, connack));
             return;
         }
         state = State.CONNECTED;
@@ -474,27 +533,26 @@ public final class SupervisedConnection {
         log.debug("{}: connected", which.settings.clientId());
         ServerAddress server = which.connection.server();
         connectionLog.connected(this, server);
-        startProbes(which.settings, server, connack.features().version());
+        watchVersion(which.settings, server, connack.features().version());
         connectedSince = loop.nanoTime();
         policy.connected(connectedSince);
         which.listener.connected(which.connection, connack);
     }
 
-    private void startProbes(ConnectionSettings inUse, ServerAddress server, ProtocolVersion version) {
-        // Another user may have opened a shared connection, at another server than this attempt's.
-        int position = Math.max(0, inUse.servers().indexOf(server));
-        rotation += position - Math.floorMod(rotation, inUse.servers().size());
-        probes = new ServerProbes(loop, ioThread, connectionLog, lease);
-        if (position > 0) {
-            probes.watchPrimary(
-                    inUse,
-                    () -> plannedReconnects.execute(() -> {
-                        rotation = 0;
-                        reconnect("to the primary server");
-                    }));
+    /** A downgrade is an inference about the server, so it is reported and checked again. */
+    private void watchVersion(ConnectionSettings wanted, ServerAddress server, ProtocolVersion negotiated) {
+        String exact = wanted.broker().link().clientid();
+        // The connection of an exact client ID follows the broker's settings, not those of a publisher.
+        ConnectionSettings inUse = exact == null || wanted.receiving()
+                ? wanted
+                : ConnectionSettings.ofReceiver(wanted.broker(), exact, Duration.ZERO);
+        boolean downgraded = inUse.version() == ProtocolVersion.V5 && negotiated != ProtocolVersion.V5;
+        connectionLog.negotiated(this, server, negotiated, downgraded);
+        if (downgraded && inUse.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
+            Runnable upgrade = () -> plannedReconnects.execute(() -> reconnect("with MQTT 5"));
+            versionProbe = new VersionProbe(loop, ioThread, inUse.at(server), lease, upgrade);
+            versionProbe.start();
         }
-        probes.watchVersion(
-                this, inUse, server, version, () -> plannedReconnects.execute(() -> reconnect("with MQTT 5")));
     }
 
     private void end(Attempt<?> which, RemoteException failure) {
@@ -514,8 +572,9 @@ public final class SupervisedConnection {
         action = decision.action();
         if (decision.state() == ClosePolicy.State.UNREACHABLE) {
             rotation++;
+            reportFailure(which.settings, reason);
         } else if (wasConnected && loop.nanoTime() - connectedSince >= ClosePolicy.PROVEN_AFTER.toNanos()) {
-            // The preferred server may be back by now.
+            // The server's first address may be back by now.
             rotation = 0;
         }
         if (budget != null) {
@@ -526,6 +585,15 @@ public final class SupervisedConnection {
         diagnose(reason.disconnect());
         pollAfter(decision.delay(), () -> connectWhenDue(which.settings));
         role.listener().disconnected(reason);
+    }
+
+    /** A server that refuses this client and serves others has not failed. */
+    private void reportFailure(ConnectionSettings failed, RemoteException reason) {
+        BrokerWatch broker = ioThread.watch(failed.broker());
+        boolean servesOthers = reason.isRefusedConnect() && broker.throttle().hasConnection(failed.server());
+        if (failed.broker().servers().size() > 1 && !servesOthers) {
+            broker.failover().attemptFailed(failed, lease);
+        }
     }
 
     private void diagnose(@Nullable Disconnect facts) {
@@ -572,8 +640,9 @@ public final class SupervisedConnection {
     }
 
     private void cancelTimers() {
-        if (probes != null) {
-            probes.stop();
+        if (versionProbe != null) {
+            versionProbe.stop();
+            versionProbe = null;
         }
         if (throttle != null) {
             throttle.leave(this);
@@ -593,11 +662,24 @@ public final class SupervisedConnection {
         private final ConnectionSettings settings;
         private final C connection;
         private final ConnectionListener<C> listener;
+        private final ServerAddress currentAtStart;
+        private final long startedAtNanos = loop.nanoTime();
+
+        /** Null until the broker has accepted it. */
+        private @Nullable Long acceptedAtNanos;
+
+        private boolean finishing;
 
         Attempt(ConnectionSettings settings, ConnectionObserver observer, Role<C> role) {
             this.settings = settings;
+            currentAtStart = failover(settings).server(settings.broker());
             listener = role.listener();
             connection = role.factory().apply(settings.with(settings.options().withObserver(observer)), this);
+        }
+
+        CompletableFuture<?> finish(String why) {
+            finishing = true;
+            return connection.finishExchanges(why);
         }
 
         @Override

@@ -351,7 +351,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
-    public CompletableFuture<?> finishExchanges() {
+    public CompletableFuture<?> finishExchanges(String why) {
         if (window == null) {
             return CompletableFuture.completedFuture(null);
         }
@@ -364,9 +364,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     private PlannedClose planClose() {
         PlannedClose close = plannedClose;
         if (close == null) {
-            close = new PlannedClose(this, pipeline(), thread);
+            close = new PlannedClose(this, settings.withWill(attempt.will()), pipeline(), thread);
             plannedClose = close;
-            close.start(settings.receiving());
+            close.start(observer.isLeaving(settings));
         }
         return close;
     }
@@ -407,7 +407,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     /** Finishes its exchanges, disconnects, and has its users connect again. */
     public void replace(String why) {
         execute(() -> {
-            var unused = finishExchanges().thenRun(() -> {
+            var unused = finishExchanges(why).thenRun(() -> {
                 disconnect();
                 listener.disconnected(RemoteException.ownReconnect(why));
             });

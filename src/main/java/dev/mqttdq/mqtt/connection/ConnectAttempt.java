@@ -116,6 +116,12 @@ final class ConnectAttempt {
         return clientId;
     }
 
+    /** The will as the broker has accepted it. */
+    @Nullable
+    Will will() {
+        return will;
+    }
+
     int sockets() {
         return sockets;
     }

@@ -1,10 +1,19 @@
 package dev.mqttdq.mqtt.connection;
 
+import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
+import dev.mqttdq.mqtt.PublishExchange;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.mqtt.packet.Will;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -12,6 +21,8 @@ import java.util.function.BooleanSupplier;
  *
  * <ol>
  *   <li>The connection publishes nothing new, and waits for the acknowledgements of its messages in flight.
+ *   <li>If it leaves for another server, it publishes its will, which DISCONNECT would discard. It also receives the
+ *       backlog of a fallback server, because the session there is going to be ended.
  *   <li>If it receives messages, it stops reading, and waits until it has stored and acknowledged those that it has.
  *   <li>It then disconnects, and reads the messages in transit until the broker closes the socket.
  * </ol>
@@ -25,12 +36,20 @@ final class PlannedClose {
 
     private static final Duration POLL = Duration.ofMillis(10);
 
+    /** Ends the wait for a backlog if the traffic alone keeps the broker's window full. */
+    private static final Duration MAX_BACKLOG_WAIT = Duration.ofMinutes(5);
+
+    private static final Duration BACKLOG_POLL = Duration.ofSeconds(1);
+    private static final int UNANSWERED = -1;
+
     private final BrokerConnection connection;
+    private final ConnectionSettings settings;
     private final BrokerPipeline pipeline;
     private final EventLoop thread;
     private final CompletableFuture<Void> finished = new CompletableFuture<>();
 
-    PlannedClose(BrokerConnection connection, BrokerPipeline pipeline, EventLoop thread) {
+    PlannedClose(BrokerConnection connection, ConnectionSettings settings, BrokerPipeline pipeline, EventLoop thread) {
+        this.settings = settings;
         this.connection = connection;
         this.pipeline = pipeline;
         this.thread = thread;
@@ -40,13 +59,56 @@ final class PlannedClose {
         return finished;
     }
 
-    void start(boolean receiving) {
-        Runnable next = receiving ? this::finishReceiving : this::complete;
+    /** @param leaving whether the next connection goes to another server */
+    void start(boolean leaving) {
         connection.confirmQos0();
-        await(() -> connection.window().inflight() == 0, next);
+        await(() -> connection.window().inflight() == 0, leaving ? this::publishWill : this::finishReceiving);
+    }
+
+    /** The server would otherwise keep reporting this site as online. */
+    private void publishWill() {
+        Will will = settings.will();
+        AtomicBoolean answered = new AtomicBoolean(will == null);
+        if (will != null) {
+            pipeline.outbound.publish(
+                    new OutboundPublish(
+                            will.topic(), will.payload(), will.qos(), will.retain(), MessageProperties.NONE),
+                    new PublishExchange(),
+                    refusal -> answered.set(true));
+        }
+        boolean atFallback = !settings.server().equals(settings.broker().broker());
+        long endNanos = thread.ticker().nanoTime() + MAX_BACKLOG_WAIT.toNanos();
+        await(
+                answered::get,
+                atFallback && settings.receiving() ? () -> receiveBacklog(endNanos) : this::finishReceiving);
+    }
+
+    /** The backlog has ended when a ping finds room in the broker's window. A resumed session gets a moment to load. */
+    private void receiveBacklog(long endNanos) {
+        AtomicInteger inflight = new AtomicInteger(UNANSWERED);
+        var unused = thread.schedule(
+                () -> connection.countInflight(inflight::set), BACKLOG_POLL.toNanos(), TimeUnit.NANOSECONDS);
+        await(() -> inflight.get() != UNANSWERED, () -> {
+            int window = Math.min(SubscribingConnection.ASSUMED_WINDOW, settings.receiveMaximum());
+            boolean unanswered = inflight.get() == UNANSWERED;
+            if (unanswered && !connection.isReceiving()) {
+                // The connection may have died unnoticed. A failure lets its session try this server once more.
+                connection.fail(RemoteException.keepAliveTimeout());
+                complete();
+            } else if ((unanswered || inflight.get() >= window)
+                    && thread.ticker().nanoTime() - endNanos < 0) {
+                receiveBacklog(endNanos);
+            } else {
+                finishReceiving();
+            }
+        });
     }
 
     private void finishReceiving() {
+        if (!settings.receiving()) {
+            complete();
+            return;
+        }
         pipeline.inbound.stopReading();
         await(connection::isReadyForLateMessages, () -> {
             var unused = connection.receiveUntilClosed(connection::arrivedLate).thenRun(this::complete);

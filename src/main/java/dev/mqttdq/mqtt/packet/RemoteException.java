@@ -196,6 +196,11 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.CLOSED_CONNECT;
     }
 
+    /** Whether a server has received the CONNECT of this attempt, and has refused it or closed the connection. */
+    public boolean isRefusedConnect() {
+        return reason == Reason.REASON_CODE || isClosedConnect();
+    }
+
     /** Whether no broker was there to receive a CONNECT, so that the attempt cannot count toward a ban. */
     public boolean isNotListening() {
         return kind == Kind.NOT_LISTENING;

@@ -50,19 +50,14 @@ abstract class ConnectionUser implements MqttConnection {
     }
 
     @Override
-    public CompletableFuture<?> finishExchanges() {
-        return CompletableFuture.supplyAsync(() -> shared.finishExchanges(this), shared::execute)
+    public CompletableFuture<?> finishExchanges(String why) {
+        return CompletableFuture.supplyAsync(() -> shared.finishExchanges(this, why), shared::execute)
                 .thenCompose(finished -> finished);
     }
 
     @Override
     public void disconnect() {
         shared.execute(() -> shared.leave(this));
-    }
-
-    @Override
-    public void disconnectAll() {
-        shared.execute(() -> shared.leaveAndReconnect(this));
     }
 
     @Override

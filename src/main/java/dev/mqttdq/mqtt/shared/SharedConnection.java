@@ -8,9 +8,11 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import io.netty.channel.EventLoop;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,9 +32,6 @@ public final class SharedConnection {
 
     /** Status messages that are only being reconfigured register their will again within this time. */
     private static final long WILL_REMOVAL_SECONDS = 5;
-
-    private static final String PLANNED_BY_USER =
-            "with new credentials or certificates, with MQTT 5, or to the primary server";
 
     private final BrokerConnection.Services services;
     private final EventLoop thread;
@@ -106,9 +105,10 @@ public final class SharedConnection {
     private void applyWill() {
         Attempt current = attempt;
         if (current != null && !Objects.equals(current.settings.will(), will)) {
-            var unused = current.connection.finishExchanges().thenRun(() -> {
+            String why = "to change the will";
+            var unused = current.connection.finishExchanges(why).thenRun(() -> {
                 if (attempt == current) {
-                    reconnect("to change the will");
+                    reconnect(why);
                 }
             });
         }
@@ -138,26 +138,19 @@ public final class SharedConnection {
         Attempt last = attempt;
         if (users.isEmpty() && last != null) {
             last.discard().disconnect();
-        } else if (last != null && last.finishingFor.contains(user)) {
+        } else if (last != null && last.finishingFor.containsKey(user)) {
             // Nobody else would replace the finished connection.
-            reconnect(PLANNED_BY_USER);
+            reconnect(last.finishingFor.get(user));
         }
     }
 
-    CompletableFuture<?> finishExchanges(ConnectionUser user) {
+    CompletableFuture<?> finishExchanges(ConnectionUser user, String why) {
         Attempt current = attempt;
         if (current == null || !users.contains(user)) {
             return CompletableFuture.completedFuture(null);
         }
-        current.finishingFor.add(user);
-        return current.connection.finishExchanges();
-    }
-
-    void leaveAndReconnect(ConnectionUser user) {
-        if (users.remove(user)) {
-            user.left();
-            reconnect(PLANNED_BY_USER);
-        }
+        current.finishingFor.put(user, why);
+        return current.connection.finishExchanges(why);
     }
 
     /** A user that was connected has found the connection broken, which it then is for all. */
@@ -204,8 +197,8 @@ public final class SharedConnection {
         private final ConnectionSettings settings;
         private final SharedSession session;
         private final BrokerConnection connection;
-        /** The users that have begun a planned reconnect. */
-        private final Set<ConnectionUser> finishingFor = new HashSet<>();
+        /** The users that have begun a planned reconnect, and their reasons. */
+        private final Map<ConnectionUser, String> finishingFor = new HashMap<>();
 
         private volatile @Nullable Connack connack;
         private @Nullable Future<?> ticks;

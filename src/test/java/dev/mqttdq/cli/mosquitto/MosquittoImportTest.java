@@ -374,8 +374,15 @@ class MosquittoImportTest {
     void returnsToThePrimaryUnlessTheAddressesAreEqual() throws IOException {
         assertThat(remote("address a b;topic a out").link().primaryRetry()).hasSeconds(30);
         assertThat(remote("address a b;round_robin true;topic a out").link().primaryRetry())
-                .isNull();
-        assertThat(remote("topic a out").link().primaryRetry()).isNull();
+                .isZero();
+    }
+
+    @Test
+    void incomingTopicsFailOverWithTheirClientId() throws IOException {
+        String options = "addresses a:1 b:2;remote_clientid boat;topic a in 1";
+
+        assertThat(remote(options).servers()).map(Object::toString).containsExactly("a:1", "b:2");
+        assertThat(remote(options).link().clientid()).isEqualTo("boat");
     }
 
     @Test

@@ -324,7 +324,7 @@ class EverySettingTest {
             ''                    | primary_retry_s = 5       | ''                          | fallback_servers = ["b:1"]
             ''                    | subscribe_qos = 1         | source = r, remote = local  | ''
             ''                    | session_expiry_s = 60     | remote_session = persistent | ''
-            source = r, remote = local | fallback_servers = ["b:1"] | source = local, remote = r | ''
+            source = r, remote = local | max_bytes_per_second = 9000 | source = local, remote = r | ''
             """)
     void aSettingHasNoEffectUntilItsRequirementIsMet(
             String bridge, String remote, String moreBridge, String moreRemote) {

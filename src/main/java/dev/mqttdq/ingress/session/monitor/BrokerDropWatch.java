@@ -133,12 +133,7 @@ public final class BrokerDropWatch {
         if (!sessionPresent) {
             createdSession = true;
             // The broker may have restarted with other settings.
-            if (hasMosquittoCounter()) {
-                store.catchUp().setKeepsBacklog(source.server(), false);
-            }
-            counterFilter = null;
-            isMosquitto = false;
-            connectedSeconds = 0;
+            forgetBroker();
         }
         if (wasEmqx() && isPersistent()) {
             // An earlier release, or an interrupted first connection, may have left the subscription.
@@ -150,6 +145,22 @@ public final class BrokerDropWatch {
         if (isEnabled()) {
             requests.begin(subscribed, this::needsRequest);
         }
+    }
+
+    /** The counter of one server says nothing about that of another. */
+    public void serverChanged() {
+        forgetBroker();
+        requests.forgetGrants();
+        baselines.remove(subscription.targetClientId());
+    }
+
+    private void forgetBroker() {
+        if (hasMosquittoCounter()) {
+            store.catchUp().setKeepsBacklog(source.server(), false);
+        }
+        counterFilter = null;
+        isMosquitto = false;
+        connectedSeconds = 0;
     }
 
     private boolean isPersistent() {

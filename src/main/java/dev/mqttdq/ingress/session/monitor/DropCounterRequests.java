@@ -93,6 +93,10 @@ final class DropCounterRequests {
         return granted.contains(filter);
     }
 
+    void forgetGrants() {
+        granted.clear();
+    }
+
     boolean areAllDenied() {
         return denied.containsAll(filters);
     }

@@ -79,7 +79,7 @@ public final class DropBaselines {
         return byNode.names().stream().filter(key -> key.startsWith(clientId + NODE_SEPARATOR));
     }
 
-    void remove(String clientId) {
+    public void remove(String clientId) {
         byClientId.put(clientId, null);
         nodeKeys(clientId).forEach(key -> byNode.put(key, null));
     }

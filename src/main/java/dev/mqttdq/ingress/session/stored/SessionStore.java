@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.stored.SessionEntry.Filter;
 import dev.mqttdq.message.TopicFilter;
@@ -19,6 +20,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +42,7 @@ public final class SessionStore {
 
     private static final int PROTOCOLS_VERSION = 1;
     private static final int EXCLUSIVE_VERSION = 1;
+    private static final int SERVERS_VERSION = 1;
 
     private final SessionEntries entries;
     private final DropBaselines dropBaselines;
@@ -49,6 +53,9 @@ public final class SessionStore {
 
     /** The session that owns the only connection of a remote that allows just one, by the remote's key and server. */
     private final StoredProperties exclusive;
+
+    /** The servers of each session that has used a fallback server, the last one first, separated by spaces. */
+    private final StoredProperties servers;
 
     private final CatchUpState catchUp = new CatchUpState();
     private final SessionCallbacks callbacks = new SessionCallbacks();
@@ -69,6 +76,7 @@ public final class SessionStore {
         };
         legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
         exclusive = new StoredProperties(catalog, key + ".exclusive", EXCLUSIVE_VERSION, onFailure);
+        servers = new StoredProperties(catalog, key + ".servers", SERVERS_VERSION, onFailure);
         StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
         main.migrate(SessionEntry::migrate);
         entries = new SessionEntries(main, catalog, key, onFailure);
@@ -171,6 +179,23 @@ public final class SessionStore {
 
     public void recordProtocol(String key, ProtocolVersion negotiated) {
         legacyProtocols.put(key, negotiated == ProtocolVersion.V5 ? null : negotiated.name());
+    }
+
+    /** The servers that {@link #recordServers} has recorded, as far as they are still configured. */
+    public List<ServerAddress> servers(LocalSubscription subscription) {
+        String stored = Objects.requireNonNullElse(servers.get(subscription.clientId()), "");
+        return Stream.of(stored.split(" "))
+                .flatMap(written -> subscription.source().servers().stream()
+                        .filter(server -> server.written().equals(written))
+                        .limit(1))
+                .toList();
+    }
+
+    /** @param used the server of the session's last connection, followed by those at which it has left a session */
+    public void recordServers(LocalSubscription subscription, List<ServerAddress> used) {
+        boolean onlyPrimary = used.equals(List.of(subscription.source().broker()));
+        String text = used.stream().map(ServerAddress::written).collect(Collectors.joining(" "));
+        servers.put(subscription.clientId(), onlyPrimary ? null : text);
     }
 
     /**
@@ -365,6 +390,7 @@ public final class SessionStore {
         catchUp.setKeptUpAtNanos(clientId, null);
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
+        servers.put(clientId, null);
         owners.release(clientId);
         indexSharedSessions();
     }

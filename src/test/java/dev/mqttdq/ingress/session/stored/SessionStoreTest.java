@@ -39,6 +39,26 @@ class SessionStoreTest {
     }
 
     @Test
+    void readsTheServersOfASessionInVersion1AsFarAsTheyAreConfigured() throws IOException {
+        BrokerSettings cloud = ConfigurationSources.hocon(
+                        "remotes.cloud { server = \"a:1883\", fallback_servers = [\"b:1883\"] }")
+                .load()
+                .broker("cloud");
+        Files.writeString(dataDir.resolve("sessions.servers"), """
+                #version=1
+                site=b\\:1883 removed\\:1883
+                """);
+        SessionStore store = new SessionStore(new DiskCatalog(dataDir), "sessions");
+        LocalSubscription down = subscription("a/#", Qos.EXACTLY_ONCE, ALONE);
+        down = new LocalSubscription(down.bridge(), cloud, down.wanted(), "site", null);
+
+        assertThat(store.servers(down)).containsExactly(cloud.servers().get(1));
+
+        store.ended("site");
+        assertThat(store.servers(down)).isEmpty();
+    }
+
+    @Test
     void readsAConnectionLimitInVersion1UntilItsSessionEnds() throws IOException {
         BrokerSettings cloud = ConfigurationSources.hocon(
                         "remotes.cloud { server = \"broker:1883\", clientid_prefix = mqtt-dq- }")

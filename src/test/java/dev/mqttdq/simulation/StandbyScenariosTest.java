@@ -1,0 +1,242 @@
+package dev.mqttdq.simulation;
+
+import static dev.mqttdq.simulation.Link.State.REFUSING;
+import static dev.mqttdq.simulation.Link.State.UP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.StandbySite.Server;
+import dev.mqttdq.status.Warning;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A failover to a standby server and the return, at a round trip of 100 ms. */
+@Tag("slow")
+@Tag("ci")
+class StandbyScenariosTest {
+
+    private static final String EXACT_ID = "remotes.cloud.clientid = boat";
+    private static final String MQTT_3 = "remotes.cloud.proto_ver = v4";
+
+    @TempDir
+    private Path directory;
+
+    private StandbySite boat;
+    private Server primary;
+    private Server standby;
+
+    private void create(boolean cluster) {
+        boat = new StandbySite(directory, cluster, Duration.ofMillis(100));
+        primary = boat.primary;
+        standby = boat.standby;
+    }
+
+    private void startAndFailOver(boolean cluster, String settings) {
+        create(cluster);
+        boat.start(settings);
+        failOver();
+    }
+
+    private void failOver() {
+        primary.setState(REFUSING);
+        boat.run(4);
+    }
+
+    @AfterEach
+    void close() {
+        boat.close();
+    }
+
+    private void assertThatBothDirectionsUse(Server server) {
+        String reading = boat.reading();
+        String command = server.command();
+        boat.run(1);
+        assertThat(server.readings).as("%s", boat.site.trace).contains(reading);
+        assertThat(boat.commands()).as("%s", boat.site.trace).contains(command);
+    }
+
+    private List<String> warnings(String bridge) {
+        return boat.site.bridge(bridge).sourceReport().warnings().stream()
+                .map(Warning::kind)
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, ''",
+        "true, ''",
+        "false, " + MQTT_3,
+        "false, " + EXACT_ID,
+        "true, " + EXACT_ID,
+        "false, remotes.cloud.connections = 1",
+        "false, bridges.down.deadline = 30s",
+        "true, bridges.down.deadline = 30s"
+    })
+    void bothDirectionsMoveWithinFiveSecondsAndReturn(boolean cluster, String settings) {
+        startAndFailOver(cluster, settings);
+        assertThatBothDirectionsUse(standby);
+        assertThat(warnings("up")).contains("fallback_server");
+        assertThat(warnings("down")).contains("fallback_server").doesNotContain("session_lost");
+
+        primary.setState(UP);
+        boat.run(60);
+
+        assertThatBothDirectionsUse(primary);
+        assertThat(warnings("down")).doesNotContain("fallback_server", "session_lost");
+        assertThat(boat.site.bridge("down").status()).isEqualTo(BridgeStatus.OK);
+        assertThat(boat.site.trace.toString()).doesNotContain("another client uses");
+    }
+
+    @Test
+    void aQueueReceivesFromTheStandby() {
+        startAndFailOver(false, "queues.declare.jobs { source = cloud, topic_filter = \"jobs/#\" }");
+
+        standby.broker.publish("jobs/1", "job");
+        boat.run(1);
+
+        assertThat(boat.site
+                        .queues
+                        .operations()
+                        .find("jobs")
+                        .orElseThrow()
+                        .stats()
+                        .messages())
+                .isOne();
+    }
+
+    @Test
+    void aPrimaryRetryOfZeroStaysUntilTheStandbyFails() {
+        startAndFailOver(false, "remotes.cloud.primary_retry_s = 0");
+        primary.setState(UP);
+        boat.run(300);
+        assertThatBothDirectionsUse(standby);
+
+        standby.setState(REFUSING);
+        boat.run(5);
+
+        assertThatBothDirectionsUse(primary);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", MQTT_3, EXACT_ID})
+    void aSecondFailoverDeliversNoStaleCommand(String settings) {
+        startAndFailOver(false, settings);
+        primary.setState(UP);
+        boat.run(60);
+        standby.command();
+
+        failOver();
+
+        assertThat(boat.commands()).isEmpty();
+        assertThatBothDirectionsUse(standby);
+    }
+
+    @Test
+    void aSessionAtAFailedStandbyIsEndedWhenItIsBackEvenAfterARestart() {
+        startAndFailOver(false, "");
+        primary.setState(UP);
+        standby.setState(REFUSING);
+        boat.run(30);
+
+        boat.restart(() -> standby.setState(UP));
+        boat.run(30);
+
+        assertThat(standby.command()).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, ''", "true, ''", "false, " + EXACT_ID})
+    void afterAnOutageTheBacklogGoesToThePrimaryAndTheStandbysCommandsArrive(boolean restart, String settings) {
+        startAndFailOver(false, settings);
+        standby.broker.maxInflight = 10;
+        boat.setLink(REFUSING);
+        List<String> kept = Stream.generate(standby::command).limit(1_000).toList();
+        String reading = boat.reading();
+        primary.setState(UP);
+        if (restart) {
+            boat.restart(() -> {});
+        }
+        boat.run(600);
+
+        boat.setLink(UP);
+        boat.run(120);
+
+        assertThat(boat.commands()).isEqualTo(kept);
+        assertThat(primary.readings).containsExactly(reading);
+        assertThat(standby.readings).isEmpty();
+    }
+
+    @Test
+    void aCheckDoesNotNeedAClientIdOfItsOwn() {
+        create(false);
+        BrokerPolicy knownIds = new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                return connection.clientId.endsWith("-probe") ? Verdict.reject(0x87) : Verdict.ACCEPT;
+            }
+        };
+        primary.broker.model.policies.add(knownIds);
+        standby.broker.model.policies.add(knownIds);
+        boat.start("");
+
+        failOver();
+        assertThatBothDirectionsUse(standby);
+        String kept = primary.command();
+        primary.setState(UP);
+        boat.run(60);
+
+        assertThat(boat.commands()).contains(kept);
+        assertThatBothDirectionsUse(primary);
+    }
+
+    @Test
+    void aStandbyThatIgnoresPingsIsUsed() {
+        create(false);
+        standby.broker.model.policies.add(new BrokerPolicy() {
+            @Override
+            public boolean answersPing() {
+                return false;
+            }
+        });
+        boat.start("");
+
+        failOver();
+        boat.run(10);
+
+        assertThatBothDirectionsUse(standby);
+    }
+
+    @Test
+    void aFilterThatIsReplacedAtTheStandbyIsAlsoReplacedAtThePrimary() {
+        startAndFailOver(false, MQTT_3);
+        boat.edit("bridges.down.filter_topic = \"orders/#\"");
+        boat.run(60);
+
+        primary.setState(UP);
+        boat.run(180);
+
+        assertThat(primary.broker.clientIds().stream().flatMap(id -> primary.broker.filtersOf(id).stream()))
+                .containsExactly("orders/#");
+    }
+
+    @Test
+    void aPrimaryThatHasLostTheSessionGivesANotice() {
+        startAndFailOver(false, "");
+        primary.broker.restart();
+        primary.setState(UP);
+        boat.run(60);
+
+        assertThatBothDirectionsUse(primary);
+        assertThat(warnings("down")).containsExactly("session_lost");
+        assertThat(boat.site.bridge("down").status()).isEqualTo(BridgeStatus.OK);
+    }
+}
