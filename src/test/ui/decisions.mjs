@@ -1,5 +1,6 @@
 // Screens on which a user decides. The stage names one scenario, which sets itself up through the API, and a broker.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
 import {readFile} from 'node:fs/promises';
 import {address, finish, look, onPhone, page, picture, stage} from './browser.mjs';
 
@@ -636,6 +637,19 @@ const scenarios = {
     await dialog.getByRole('button', {name: 'Resend'}).click();
     await page.getByText('3 resent.').waitFor();
     assert.deepEqual([await backlog(ofQueue('jobs')), await backlog(ofQueue('failed'))], [4, 0]);
+  },
+
+  async sitesSortByTheirNumbers(broker) {
+    const [host, port] = broker.split(':');
+    const report = JSON.stringify({state: 'online', version: '0.16.0', time: new Date(), bridges: []});
+    for (const number of [10, 2, 1]) {
+      execFileSync('mosquitto_pub', ['-h', host, '-p', port, '-q', '1', '-r', '-t', `mqtt-dq/ships/ship-${number}`, '-m', report]);
+    }
+    await patch({fleet: {source: 'cloud', topic: 'mqtt-dq/ships/+'}});
+    await open('fleet');
+    const names = page.locator('summary.site bdi', {hasText: 'ship-'});
+    await names.nth(2).waitFor();
+    assert.deepEqual(await names.allInnerTexts(), ['ship-1', 'ship-2', 'ship-10']);
   },
 
   async aTimeHasItsYear() {

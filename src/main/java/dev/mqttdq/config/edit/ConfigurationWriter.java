@@ -417,9 +417,14 @@ public final class ConfigurationWriter {
         for (String name : diff.bridges(Kind.ADDED)) {
             BridgeSettings bridge = Objects.requireNonNull(next.bridges().get(name));
             String former = bridge.renamedFrom();
-            // A disabled bridge takes over nothing.
-            if (bridge.enable() && former != null && diff.bridges().get(former) == Kind.REMOVED) {
-                renamed.put(name, former);
+            if (former != null && diff.bridges().get(former) == Kind.REMOVED) {
+                // A bridge that this change also disables leaves its backlog behind, under the former name.
+                boolean wasEnabled = Objects.requireNonNull(
+                                service.current().bridges().get(former))
+                        .enable();
+                if (bridge.enable() || !wasEnabled) {
+                    renamed.put(name, former);
+                }
             }
         }
         List<Notice> notices = new ArrayList<>(next.notices());
