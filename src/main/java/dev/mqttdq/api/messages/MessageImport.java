@@ -50,8 +50,8 @@ final class MessageImport {
     private final Semaphore turn = new Semaphore(1, true);
 
     /**
-     * The first line that each recent import has not stored yet, oldest import first. A client that has missed a response
-     * sends that part again, and only the service knows how much of it was stored. Guarded by {@link #turn}.
+     * The first line that each recent import has not stored yet, oldest import first. A client that has missed a
+     * response sends that part again, and only the service knows how much of it was stored. Guarded by {@link #turn}.
      */
     private final Map<@Nullable String, Long> nextLines = new LinkedHashMap<>();
 

@@ -188,8 +188,8 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * The active and the new value of each key that restoring a version would change. An absent value is false. A secret
-     * that differs has its mask as both values.
+     * The active and the new value of each key that restoring a version would change. An absent value is false. A
+     * secret that differs has its mask as both values.
      */
     public Map<String, List<Object>> differences(String version) {
         return serialized(() -> {

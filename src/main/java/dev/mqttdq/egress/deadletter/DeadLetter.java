@@ -21,7 +21,7 @@ public record DeadLetter(
 
     private static final int FIELDS = 4;
 
-    /** The start of a forwarded key. It checks the rest too, because publishers choose the keys of a last-value queue. */
+    /** The start of a forwarded key. It checks the rest too, because publishers choose a last-value queue's keys. */
     private static final Pattern FORWARDED = Pattern.compile("^dead (\\S*) (?=(%s) \\d{1,9} \\d{1,18} )"
             .formatted(Stream.of(DropReason.values()).map(DropReason::label).collect(Collectors.joining("|"))));
 
