@@ -295,8 +295,8 @@ public final class FakeQueues implements MessageQueues, QueueOperations, AutoClo
     }
 
     @Override
-    public List<String> formerNames(String name) {
-        return List.of();
+    public synchronized List<String> formerNames(String name) {
+        return registry.find(name).map(registry::servedFormerNames).orElse(List.of());
     }
 
     @Override

@@ -85,7 +85,7 @@ final class MessageImport {
             long firstNew = nextLines.getOrDefault(id, 0L);
             List<Line> lines =
                     all.stream().filter(line -> line.number >= firstNew).toList();
-            long repeated = all.size() - lines.size();
+            int repeated = all.size() - lines.size();
             if (dryRun) {
                 return new Imported(lines.size(), 0, 0, repeated, null, null, preview(lines, target, checks));
             }

@@ -272,7 +272,7 @@ class ConfigurationController {
                         .filter(bridge -> orphan.equals(bridge.renamedFrom())
                                 || (orphan.equals(bridge.name())
                                         && change.diff().bridges().get(orphan) == Kind.ADDED))
-                        .map(bridge -> "bridges.%s recovers its orphaned queue %s with %d messages"
+                        .map(bridge -> "bridges.%s recovers its orphaned queue %s with %s messages"
                                 .formatted(bridge.name(), orphan, operations.orphanedMessages(orphan))));
         return Stream.concat(known, orphaned);
     }
