@@ -103,6 +103,7 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
     private void print(StatusResponse status, List<BridgeSummary> bridges, JsonNode queues) {
         status.configProblems().forEach(problem -> terminal.print("Configuration rejected: " + problem));
         status.configWarnings().forEach(warning -> terminal.print("Warning: " + warning));
+        status.cluster().engineProblems().forEach(problem -> terminal.print("Storage problem: " + problem));
         for (FailedNode node : status.cluster().failedNodes()) {
             terminal.print("Unreachable node: " + node.node() + ": " + node.reason());
         }

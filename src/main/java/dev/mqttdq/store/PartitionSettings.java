@@ -56,7 +56,7 @@ public record PartitionSettings(
         NONE,
         /** Grows beyond its floor while a quarter of the volume is free. {@link #maxTotalBytes} sets that floor. */
         BACKLOG,
-        /** Grows beyond {@link QueueLimits#maxMessageBytes} while a third is free, and is the first to give way. */
+        /** Grows beyond {@link QueueLimits#maxMessageBytes} while a quarter is free, and is the first to give way. */
         DEAD_LETTERS,
         /** The queue of a disabled bridge. It has no limit, but gives way before a backlog does. */
         SET_ASIDE

@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +30,9 @@ class VolumeSizesIT {
 
     private static final long MB = 1 << 20;
 
+    /** btrfs commits every 30 s, and the service waits for a minute. */
+    private static final Duration BTRFS_PATIENCE = Duration.ofMinutes(3);
+
     @TempDir
     Path directory;
 
@@ -35,15 +40,20 @@ class VolumeSizesIT {
     private Path volume;
 
     private void mount(long bytes) throws Exception {
+        mount(bytes, "loop,noinit_itable", "mkfs.ext4", "-q", "-m0", "-E", "lazy_journal_init=1");
+    }
+
+    private void mount(long bytes, String options, String... mkfs) throws Exception {
         Path image = directory.resolve("image");
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength(bytes);
         }
         Path point = Files.createDirectory(directory.resolve("volume"));
         assumeTrue(
-                Programs.succeeds("mkfs.ext4", "-q", "-m0", "-E", "lazy_journal_init=1", image.toString())
-                        && Programs.succeeds("mount", "-o", "loop,noinit_itable", image.toString(), point.toString()),
-                "cannot mount an ext4 image here");
+                Programs.succeeds(Stream.concat(Stream.of(mkfs), Stream.of(image.toString()))
+                                .toArray(String[]::new))
+                        && Programs.succeeds("mount", "-o", options, image.toString(), point.toString()),
+                "cannot mount an image of " + mkfs[0] + " here");
         volume = point;
     }
 
@@ -67,6 +77,29 @@ class VolumeSizesIT {
 
             await().until(() -> service.status().bridge("camera").drop() == 100);
             await().until(() -> service.bridge("camera").path("dead_letters").asLong() == 100);
+        }
+    }
+
+    @Test
+    void retentionKeepsAllJobsAsDeadLettersWhileAQuarterIsFree() throws Exception {
+        mount(6_000 * MB);
+        String jobs = """
+                bridges.camera.enable = false
+                queues.declare.jobs { source = listener, topic_filter = "camera/#", is_lastvalue = false, dead_letter_limits = true }
+                """;
+        ServiceProcess.Builder builder = builder(jobs);
+        try (ServiceProcess service = builder.start().awaitReady()) {
+            sendPictures(600, 200_000);
+            leaveFree(volume.toFile().getTotalSpace() * 26 / 100);
+
+            builder.config(config(jobs + "queues.declare.jobs.data_retention_period = 1s"));
+
+            service.queues().await("jobs", counts -> counts.messages() == 0);
+            await().untilAsserted(() -> assertThat(
+                            ServiceProcess.parse(service.queues().send("GET", "/queue/jobs", ""))
+                                    .at("/stats/dead_letters")
+                                    .asLong())
+                    .isEqualTo(600));
         }
     }
 
@@ -104,6 +137,37 @@ class VolumeSizesIT {
                 assertThat(camera.drop() + camera.buffered()).isEqualTo(1_400);
                 assertThat(camera.buffered()).isGreaterThan(1_150);
             });
+        }
+    }
+
+    /** Each shortage is 70 pictures, and a segment has up to 90. */
+    @Test
+    void onBtrfsOnlyTheShortageIsDroppedAndNothingMoreUnderASnapshot() throws Exception {
+        mount(3_000 * MB, "loop", "mkfs.btrfs", "-q");
+        String snapshot = volume.resolve("snapshot").toString();
+        try (ServiceProcess service = builder("").start().awaitReady()) {
+            sendPictures(1_800, 1_000_000);
+            Programs.succeeds("sync", "-f", volume.toString());
+
+            leaveFree(70 * MB);
+            await().atMost(BTRFS_PATIENCE).until(() -> free() >= 135 * MB);
+            long dropped = service.status().bridge("camera").drop();
+            assertThat(dropped).isBetween(1L, 170L);
+
+            assertThat(Programs.succeeds("btrfs", "subvolume", "snapshot", volume.toString(), snapshot))
+                    .isTrue();
+            leaveFree(70 * MB);
+            await().atMost(BTRFS_PATIENCE)
+                    .until(() -> service.get("/status").body().contains("freed no space"));
+            long underSnapshot = service.status().bridge("camera").drop();
+            assertThat(underSnapshot - dropped).isBetween(1L, 170L);
+            assertThat(service.json("/status").path("status").asString()).isEqualTo("degraded");
+
+            assertThat(Programs.succeeds("btrfs", "subvolume", "delete", snapshot))
+                    .isTrue();
+            await().atMost(BTRFS_PATIENCE)
+                    .until(() -> !service.get("/status").body().contains("freed no space"));
+            assertThat(service.status().bridge("camera").drop()).isEqualTo(underSnapshot);
         }
     }
 
@@ -179,7 +243,7 @@ class VolumeSizesIT {
     /** Another program takes the rest. Asked for more than there is, fallocate takes all and fails. */
     private void leaveFree(long bytes) throws IOException, InterruptedException {
         long wanted = bytes == 0 ? free() + MB : free() - bytes;
-        Path file = volume.resolve("other");
+        Path file = Files.createTempFile(volume, "other", "");
         Programs.succeeds("fallocate", "-l", Long.toString(wanted), file.toString());
     }
 }

@@ -320,7 +320,7 @@ final class LossForecast implements ConfigurationListener {
     private Optional<String> ofDeadLetters(
             String subject, String setting, long present, long next, Supplier<QueueContents> contents) {
         long limit = StorageSettings.deadLetterBytes(next);
-        String condition = next < 0 && !isOnKafka() ? ", once less than a third of the volume is free" : "";
+        String condition = next < 0 && !isOnKafka() ? ", once less than a quarter of the volume is free" : "";
         return new Consequence(
                         subject,
                         DROPS,

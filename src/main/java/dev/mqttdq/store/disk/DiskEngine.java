@@ -14,6 +14,7 @@ import dev.mqttdq.store.engine.LogStore;
 import dev.mqttdq.store.engine.Ownership;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.List;
 
 /** The default engine: all state is in this instance's data directory, or in a bridge's {@code queue.base_dir}. */
 public final class DiskEngine implements Engine {
@@ -79,5 +80,10 @@ public final class DiskEngine implements Engine {
     @Override
     public Ownership ownership() {
         return Ownership.EXCLUSIVE;
+    }
+
+    @Override
+    public List<String> warnings() {
+        return logs.warnings();
     }
 }

@@ -3,6 +3,7 @@ package dev.mqttdq.store.engine;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
+import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
@@ -28,6 +29,11 @@ public interface LogStore {
      */
     default String volume(LogId id) {
         return "";
+    }
+
+    /** Conditions of the volumes that need attention. Does not block. */
+    default List<String> warnings() {
+        return List.of();
     }
 
     /** Whether {@link #open} waits for the network, and bounds its own memory use. */

@@ -15,13 +15,10 @@ import java.util.function.Supplier;
  */
 final class AutomaticLimit {
 
-    /** Dead letters grow beyond their floor while this fraction of the volume is free. */
-    private static final int DEAD_LETTER_DIVISOR = 3;
-
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration CHECK_INTERVAL_GIVING_WAY = Duration.ofMillis(50);
 
-    /** A smaller log cannot free space worth a periodic check. */
+    /** The limit of a smaller log needs no periodic check. */
     private static final long MIN_WATCHED_BYTES = 256 * 1024;
 
     /** The files of a log. */
@@ -61,6 +58,13 @@ final class AutomaticLimit {
 
     private long limitBytes;
     private boolean givingWay;
+
+    /** Whether these are dead letters that shrink to leave room for a backlog. */
+    private boolean yielding;
+
+    /** Whether its volume can ask it to give way, however small it is. */
+    private boolean hasSegmentToDrop;
+
     private long checkedAtMillis;
 
     /** @param pressure is used until {@link #join} names that of the log's volume */
@@ -115,13 +119,33 @@ final class AutomaticLimit {
     /** Reports the log's size to its volume, whatever kind of limit it has. */
     void sizeChanged() {
         long oldest = drops && growth != Growth.NONE ? files.oldestShare() : 0;
-        pressure.update(member, new Usage(growth, guaranteedBytes, takesShare ? files.diskShare() : 0, oldest));
+        Usage usage = new Usage(growth, guaranteedBytes, takesShare ? files.diskShare() : 0, oldest);
+        hasSegmentToDrop = usage.canShrinkTo(0);
+        pressure.update(member, usage);
     }
 
     /** @param byFileSystem false if the service has refused it, to keep its reserve */
     void writeRefused(long bytes, boolean byFileSystem) {
-        boolean hasRoom = measure.get().freeBytesAbove(VolumePressure.BACKLOG_DIVISOR) > 0;
+        boolean hasRoom = measure.get().spareBytes() > 0;
         pressure.writeRefused(bytes, byFileSystem && hasRoom);
+    }
+
+    /** Runs a deletion of segments. If they were dropped to make room, it checks that the volume has freed them. */
+    void deleting(String directory, Runnable deletion) {
+        if (!givingWay && !yielding) {
+            deletion.run();
+            return;
+        }
+        // The two measurements are close together, so that the writes of other programs cannot hide the difference.
+        long fileBytes = files.fileBytes();
+        VolumeSpace before = measure.get();
+        deletion.run();
+        VolumeSpace after = measure.get();
+        long deleted = fileBytes - files.fileBytes();
+        boolean isMeasured = before.totalBytes() > 0 && after.totalBytes() > 0;
+        if (isMeasured && deleted > 0 && before.usedBytes() - after.usedBytes() < deleted / 2) {
+            pressure.notFreedYet(deleted, after, directory);
+        }
     }
 
     /** The time until {@link #check} is needed, unless the log changes; {@link Long#MAX_VALUE} for never. */
@@ -129,8 +153,11 @@ final class AutomaticLimit {
         if (givingWay) {
             return CHECK_INTERVAL_GIVING_WAY.toNanos();
         }
-        boolean isWatched = growth != Growth.NONE && files.diskShare() > Math.min(MIN_WATCHED_BYTES, floorBytes / 2);
-        return isWatched ? CHECK_INTERVAL.toNanos() : Long.MAX_VALUE;
+        if (growth == Growth.NONE) {
+            return Long.MAX_VALUE;
+        }
+        boolean isLarge = files.diskShare() > Math.min(MIN_WATCHED_BYTES, floorBytes / 2);
+        return isLarge || hasSegmentToDrop || pressure.warning() != null ? CHECK_INTERVAL.toNanos() : Long.MAX_VALUE;
     }
 
     /**
@@ -163,8 +190,7 @@ final class AutomaticLimit {
     }
 
     private VolumeSpace space() {
-        VolumeSpace measured = measure.get();
-        return pressure.hasQuota() ? measured.exhausted() : measured;
+        return pressure.effective(measure.get());
     }
 
     private void updateLimit(VolumeSpace space) {
@@ -175,9 +201,18 @@ final class AutomaticLimit {
         }
         long bytes = files.diskShare();
         reachedBytes = bytes <= floorBytes ? 0 : Math.max(reachedBytes, Math.min(bytes, limitBytes));
-        boolean isDeadLetters = growth == Growth.DEAD_LETTERS;
-        long spare = space.freeBytesAbove(isDeadLetters ? DEAD_LETTER_DIVISOR : VolumePressure.BACKLOG_DIVISOR);
-        if (isDeadLetters && spare < 0 && !pressure.hasQuota() && pressure.hasBacklogNearFloor(space)) {
+        if (drops && pressure.warning() != null) {
+            // Dropping frees no space, so the log keeps everything until the volume refuses more.
+            limitBytes = Math.max(floorBytes, bytes + space.freeBytes());
+            return;
+        }
+        long spare = space.spareBytes();
+        boolean isShort = spare < 0 && !pressure.hasQuota();
+        yielding = growth == Growth.DEAD_LETTERS && isShort && pressure.hasBacklogNearFloor(space);
+        if (growth == Growth.BACKLOG && !pressure.hasQuota()) {
+            spare += pressure.yieldingBytes(space);
+        }
+        if (yielding) {
             // Dead letters shrink first, or a backlog would drop messages to leave room for them. The file size still
             // includes dropped letters whose space is about to be freed.
             reachedBytes = Math.min(reachedBytes, files.fileBytes() + spare);

@@ -377,10 +377,10 @@ final class DiskLog implements PartitionLog {
             journal.save(segments.endOffset(), sync);
         } catch (StorageException e) {
             // Delete consumed segments anyway: on a full disk, the retry could otherwise never succeed.
-            segments.deleteFirstConsumed();
+            automaticLimit.deleting(directory.path().toString(), segments::deleteFirstConsumed);
             throw e;
         }
-        segments.deleteConsumed(idleTailBytes());
+        automaticLimit.deleting(directory.path().toString(), () -> segments.deleteConsumed(idleTailBytes()));
         compactionDue = true;
     }
 

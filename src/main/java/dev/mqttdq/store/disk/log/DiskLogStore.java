@@ -4,6 +4,7 @@ import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.PartitionSettings;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.DirectoryLock;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.disk.file.UnreadablePages;
@@ -15,8 +16,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /** Stores each log in a directory. A process needs exactly one, because it tracks the locked directories. */
 public final class DiskLogStore implements LogStore {
@@ -81,8 +84,23 @@ public final class DiskLogStore implements LogStore {
 
     @Override
     public PartitionLog open(LogId id, PartitionSettings settings, Executor owner) {
-        return new DiskLog(
-                new PartitionDirectory(directory(id), disk), settings, context, () -> owner.execute(() -> {}));
+        try {
+            return new DiskLog(
+                    new PartitionDirectory(directory(id), disk), settings, context, () -> owner.execute(() -> {}));
+        } catch (StorageException e) {
+            if (e.kind() == StorageException.Kind.FULL) {
+                // A log that cannot be created refuses all its messages.
+                context.pressureOf(volume(id)).writeRefused(0, false);
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    public List<String> warnings() {
+        return context.pressures().values().stream()
+                .flatMap(volume -> Stream.ofNullable(volume.warning()))
+                .toList();
     }
 
     @Override

@@ -8,17 +8,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Divides a volume among its logs. Each log with an automatic limit has a <em>floor</em>, below which it drops nothing.
  * When the volume is nearly full, whoever has filled it, the logs above their floor <em>give way</em> by dropping their
  * oldest messages: dead letters first, then queues that were set aside, then the largest backlog. They drop one segment
- * at a time, and the volume is measured again in between, so that no more is dropped than necessary. Thread-safe.
+ * at a time, and the volume is measured again in between, so that no more is dropped than necessary; see also
+ * {@link UnfreedSpace}. Thread-safe.
  */
 final class VolumePressure {
 
-    /** A backlog grows beyond its floor while this fraction of the volume is free. */
-    static final int BACKLOG_DIVISOR = 4;
+    private static final Logger log = LoggerFactory.getLogger(VolumePressure.class);
 
     /** Logs give way while less than this fraction of the volume is free. */
     private static final int SHORTAGE_DIVISOR = 20;
@@ -45,7 +48,7 @@ final class VolumePressure {
         static final Usage NONE = new Usage(Growth.NONE, 0, 0, 0);
 
         /** Only a whole segment frees space, and the newest always stays. */
-        private boolean canShrinkTo(long floorBytes) {
+        boolean canShrinkTo(long floorBytes) {
             return oldestBytes > 0 && bytes - oldestBytes >= Math.max(1, floorBytes);
         }
     }
@@ -53,6 +56,13 @@ final class VolumePressure {
     private final InstantSource clock;
     private final long maxFloorBytes;
     private final List<Member> members = new ArrayList<>();
+
+    private final UnfreedSpace unfreed;
+
+    /** The directory of the last log whose deleted segment was not freed at once. */
+    private String unfreedAt = "";
+
+    private volatile @Nullable String warning;
 
     private long refusedAtMillis;
     private long refusedBytes;
@@ -68,6 +78,7 @@ final class VolumePressure {
     VolumePressure(InstantSource clock, long maxFloorBytes) {
         this.clock = clock;
         this.maxFloorBytes = maxFloorBytes;
+        unfreed = new UnfreedSpace(clock);
     }
 
     /** One open log. Guarded by its volume. */
@@ -96,14 +107,44 @@ final class VolumePressure {
 
     /** @param despiteFreeSpace whether the volume reported enough free space, which indicates a quota */
     synchronized void writeRefused(long bytes, boolean despiteFreeSpace) {
-        refusedBytes = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? Math.max(refusedBytes, bytes) : bytes;
+        refusedBytes = wasWriteRefused() ? Math.max(refusedBytes, bytes) : bytes;
         refusedAtMillis = clock.millis();
         quota = despiteFreeSpace;
         unanswered = true;
     }
 
     synchronized boolean hasQuota() {
-        return quota && isRecent(refusedAtMillis, REFUSAL_MILLIS);
+        return quota && wasWriteRefused();
+    }
+
+    private boolean wasWriteRefused() {
+        return isRecent(refusedAtMillis, REFUSAL_MILLIS);
+    }
+
+    /** A log has deleted segments to make room, and the volume does not show it yet. */
+    synchronized void notFreedYet(long deletedBytes, VolumeSpace after, String directory) {
+        unfreed.add(deletedBytes, after);
+        unfreedAt = directory;
+    }
+
+    /** The space that the limits go by: with what is about to be freed, and without what a quota withholds. */
+    synchronized VolumeSpace effective(VolumeSpace measured) {
+        unfreed.measured(measured);
+        if (!unfreed.isOverdue()) {
+            warning = null;
+        } else if (warning == null) {
+            warning = "deleting the oldest messages in " + unfreedAt + " has freed no space within a minute, so no more"
+                    + " are dropped, and storing stops when the volume is full; delete the volume's snapshots, or free"
+                    + " other space";
+            log.warn("The volume is nearly full: {}", warning);
+        }
+        return hasQuota() ? measured.exhausted() : measured.plusFree(unfreed.expectedBytes());
+    }
+
+    /** Null unless dropping has stopped because it frees no space. Does not block. */
+    @Nullable
+    String warning() {
+        return warning;
     }
 
     synchronized long floorBytes(Member member, VolumeSpace space) {
@@ -132,7 +173,7 @@ final class VolumePressure {
                 .mapToLong(Usage::bytes)
                 .sorted()
                 .toArray();
-        long left = space.totalBytes() - space.totalBytes() / BACKLOG_DIVISOR;
+        long left = space.totalBytes() - space.totalBytes() / VolumeSpace.KEPT_FREE_DIVISOR;
         for (int i = 0; i < sizes.length - 1; i++) {
             long equalShare = left / (sizes.length - i);
             if (sizes[i] >= equalShare) {
@@ -152,9 +193,19 @@ final class VolumePressure {
                 .anyMatch(usage -> usage.bytes() > floorBytes(usage, space, share) / 4 * 3);
     }
 
+    /** The space that dead letters hold above their floors. A backlog may count on it, because they shrink first. */
+    synchronized long yieldingBytes(VolumeSpace space) {
+        long share = shareBytes(space);
+        return members.stream()
+                .map(member -> member.usage)
+                .filter(usage -> usage.growth() == Growth.DEAD_LETTERS)
+                .mapToLong(usage -> Math.max(0, usage.bytes() - floorBytes(usage, space, share)))
+                .sum();
+    }
+
     /** Whether this log must drop its oldest segment now. If so, the others wait until {@link #gaveWay}. */
     synchronized boolean beginGivingWay(Member member, VolumeSpace space) {
-        if (!isShort(space) || isAnyGivingWay()) {
+        if (!isShort(space) || isAnyGivingWay() || unfreed.isOverdue()) {
             return false;
         }
         if (next(space).filter(member::equals).isEmpty()) {
@@ -177,7 +228,7 @@ final class VolumePressure {
 
     private boolean isShort(VolumeSpace space) {
         if (hasQuota()) {
-            return unanswered;
+            return unanswered && unfreed.expectedBytes() == 0;
         }
         // A failed measurement reports neither a size nor free space, and must not drop anything.
         return space.totalBytes() > 0 && (space.freeBytesAbove(SHORTAGE_DIVISOR) < 0 || endangersWrites(space));
@@ -188,7 +239,7 @@ final class VolumePressure {
      * twentieth is still free.
      */
     private boolean endangersWrites(VolumeSpace space) {
-        long refused = isRecent(refusedAtMillis, REFUSAL_MILLIS) ? refusedBytes : 0;
+        long refused = wasWriteRefused() ? refusedBytes : 0;
         long margin = Math.max(space.reserveBytes(), refused);
         return space.freeBytes() < Headroom.unrestrictedBytes(space.reserveBytes()) + margin;
     }
@@ -196,11 +247,10 @@ final class VolumePressure {
     private Optional<Member> next(VolumeSpace space) {
         long share = shareBytes(space);
         Optional<Member> backlog = largestAboveFloor(Growth.BACKLOG, space, share);
-        // A queue that is set aside loses its floor if other messages would otherwise be dropped or refused.
-        boolean isNeeded = backlog.isPresent() || endangersWrites(space);
-        Optional<Member> setAside = isNeeded
-                ? largest(Growth.SET_ASIDE, usage -> usage.canShrinkTo(0))
-                : largestAboveFloor(Growth.SET_ASIDE, space, share);
+        // A queue that is set aside is cut only if other messages would otherwise be dropped or refused.
+        boolean isNeeded = backlog.isPresent() || (wasWriteRefused() && endangersWrites(space));
+        Optional<Member> setAside =
+                isNeeded ? largest(Growth.SET_ASIDE, usage -> usage.canShrinkTo(0)) : Optional.empty();
         return largestAboveFloor(Growth.DEAD_LETTERS, space, share)
                 .or(() -> setAside)
                 .or(() -> backlog);

@@ -11,6 +11,9 @@ import java.nio.file.Path;
  */
 record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
 
+    /** Logs grow beyond their floors while this fraction of the volume is free. */
+    static final int KEPT_FREE_DIVISOR = 4;
+
     static VolumeSpace of(Disk disk, Path directory) {
         // The cap keeps sums from overflowing on a file system that reports no limit.
         long free = Math.min(Long.MAX_VALUE / 4, disk.usableBytes(directory));
@@ -20,6 +23,20 @@ record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
     /** Negative if less than this fraction of the volume is free. */
     long freeBytesAbove(int divisor) {
         return freeBytes - totalBytes / divisor;
+    }
+
+    /** How much the logs may still grow beyond their floors; negative if less than a quarter of the volume is free. */
+    long spareBytes() {
+        return freeBytesAbove(KEPT_FREE_DIVISOR);
+    }
+
+    /** Unlike the free space, this also changes while other programs use the blocks that are reserved for root. */
+    long usedBytes() {
+        return totalBytes - freeBytes;
+    }
+
+    VolumeSpace plusFree(long bytes) {
+        return new VolumeSpace(freeBytes + bytes, totalBytes, reserveBytes);
     }
 
     /** This measurement without free space, for a volume whose quota is used up. */

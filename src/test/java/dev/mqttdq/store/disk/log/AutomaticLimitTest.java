@@ -17,8 +17,11 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,15 +53,36 @@ class AutomaticLimitTest {
     private volatile long otherFiles;
     private volatile long quota = Long.MAX_VALUE;
 
+    private volatile Duration clockLead = Duration.ZERO;
+
+    /** Whether a deleted segment keeps its space, as on btrfs before a commit, or in a snapshot. */
+    private volatile boolean keepsDeleted;
+
+    private final AtomicLong keptBytes = new AtomicLong();
+
     private final Disk disk = new Disk() {
+        /** Like root on ext4, other programs can use more than the volume offers. */
         @Override
         public long totalBytes(Path any) {
-            return VOLUME;
+            return Math.max(VOLUME, usedBytes(any));
+        }
+
+        @Override
+        public long usedBytes(Path any) {
+            return otherFiles + keptBytes.get() + sizeOf(directory.toFile());
+        }
+
+        @Override
+        public void delete(Path path) throws IOException {
+            if (keepsDeleted && path.toString().endsWith(".seg")) {
+                keptBytes.addAndGet(path.toFile().length());
+            }
+            Disk.super.delete(path);
         }
 
         @Override
         public long usableBytes(Path any) {
-            return Math.max(0, VOLUME - otherFiles - sizeOf(directory.toFile()));
+            return Math.max(0, VOLUME - usedBytes(any));
         }
 
         @Override
@@ -75,8 +99,8 @@ class AutomaticLimitTest {
         }
     };
 
-    private final PartitionQueues queues = new PartitionQueues(
-            new DiskLogStore(InstantSource.system(), disk), InstantSource.system(), System::nanoTime);
+    private final DiskLogStore logs = new DiskLogStore(() -> Instant.now().plus(clockLead), disk);
+    private final PartitionQueues queues = new PartitionQueues(logs, InstantSource.system(), System::nanoTime);
 
     @Test
     void aBacklogFillsThreeQuartersAndThenDropsAsMuchAsArrives() {
@@ -188,6 +212,84 @@ class AutomaticLimitTest {
     }
 
     @Test
+    void aTinyQueueThatIsSetAsideDoesNotKeepABacklogFromGivingWay() {
+        PartitionSettings smallSegments = new PartitionSettings(128 * 1024, Long.MAX_VALUE, false);
+        try (QueueFixture earlier = open("b", smallSegments)) {
+            append(earlier, 4);
+        }
+        try (QueueFixture backlog = open("a", BACKLOG);
+                QueueFixture setAside = open("b", smallSegments.growing(Growth.SET_ASIDE))) {
+            append(backlog, 100);
+
+            otherFiles = disk.usableBytes(directory) - VOLUME / 40;
+
+            await().until(() -> disk.usableBytes(directory) >= VOLUME / 20);
+            assertThat(setAside.counters.drop()).isPositive();
+        }
+    }
+
+    @Test
+    void aQueueThatIsSetAsideIsCutOnlyWhenAnotherMessageIsRefused() {
+        try (QueueFixture bridge = open("a", BACKLOG);
+                QueueFixture setAside = open("b", WRITTEN.unbounded().growing(Growth.SET_ASIDE))) {
+            append(setAside, 100);
+
+            otherFiles = disk.usableBytes(directory);
+            clockLead = Duration.ofSeconds(2);
+            assertThat(checked(setAside).messages()).isEqualTo(100);
+
+            append(bridge, 1);
+            assertThat(setAside.settledSnapshot().messages()).isBetween(40L, 99L);
+        }
+    }
+
+    @Test
+    void whatWasGivenUpCountsAsFreeUntilTheFileSystemFreesIt() {
+        keepsDeleted = true;
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+
+            otherFiles = disk.usableBytes(directory) - VOLUME / 40;
+            await().until(() -> keptBytes.get() >= VOLUME / 40);
+            long kept = checked(queue).messages();
+            keptBytes.set(0);
+            clockLead = Duration.ofMinutes(2);
+
+            assertThat(checked(queue).messages()).isEqualTo(kept).isGreaterThan(130);
+            assertThat(logs.warnings()).isEmpty();
+        }
+    }
+
+    @Test
+    void droppingStopsWhileASnapshotKeepsTheSpace() {
+        keepsDeleted = true;
+        try (QueueFixture queue = open("a", BACKLOG)) {
+            append(queue, 150);
+            otherFiles = disk.usableBytes(directory) - VOLUME / 25;
+            await().until(() -> keptBytes.get() >= VOLUME / 100);
+            long kept = checked(queue).messages();
+
+            clockLead = Duration.ofMinutes(2);
+            append(queue, 3);
+
+            assertThat(checked(queue).messages()).isEqualTo(kept + 3).isGreaterThan(140);
+            assertThat(logs.warnings()).singleElement().asString().contains("snapshot");
+
+            keptBytes.set(0);
+            await().until(() -> logs.warnings().isEmpty());
+        }
+    }
+
+    /** The state after the partition has had enough rounds to measure the volume and to drop several segments. */
+    private static PartitionSnapshot checked(QueueFixture queue) {
+        for (int round = 0; round < 20; round++) {
+            queue.queue.reconfigure(queue.queue.settings());
+            queue.settledSnapshot();
+        }
+        return queue.settledSnapshot();
+    }
+
+    @Test
     @Tag("slow")
     @Tag("ci")
     void aLargeBacklogGivesWayToTheGuaranteedSizeOfOthers() {
@@ -236,11 +338,22 @@ class AutomaticLimitTest {
             append(letters, 200);
             assertThat(letters.counters.drop()).isZero();
 
-            append(backlog, 125);
+            append(backlog, 200);
 
             await().until(() -> letters.counters.drop(DropReason.LIMIT) > 0);
-            assertThat(letters.settledSnapshot().messages()).isGreaterThan(150);
+            assertThat(letters.settledSnapshot().messages()).isGreaterThan(120);
             assertThat(backlog.counters.drop()).isZero();
+        }
+    }
+
+    @Test
+    void deadLettersGrowWhileAQuarterIsFree() {
+        otherFiles = VOLUME / 2;
+        try (QueueFixture letters = open("dead", DEAD_LETTERS)) {
+            append(letters, 105);
+
+            assertThat(letters.settledSnapshot().messages()).isEqualTo(105);
+            assertThat(disk.usableBytes(directory)).isBetween(VOLUME / 4, VOLUME * 3 / 10);
         }
     }
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The real limits and headroom over logs that are only numbers, so that volumes of 128 MB to 4 TB fit into a test.
+ * A log acts only when it receives a message or its own timer is due, and a third of the volumes free deleted files late.
  * {@link AutomaticLimitTest} shows that real logs drop, and count, what these limits ask for.
  */
 class VolumeSharingPropertyTest {
@@ -30,11 +31,17 @@ class VolumeSharingPropertyTest {
     private static final long GB = 1L << 30;
     private static final long DEAD_LETTER_FLOOR = 64 * MB;
     private static final long ALARM = 200_000;
+    private static final long COMMIT_MILLIS = 30_000;
 
     private final List<Log> logs = new ArrayList<>();
     private long total;
     private long neighbour;
     private long own;
+
+    /** Whether deleted segments keep their space until the next commit of the file system, as on btrfs. */
+    private boolean freesLate;
+
+    private long deletedBytes;
     private long millis = Instant.parse("2027-01-01T00:00:00Z").toEpochMilli();
 
     private final InstantSource clock = () -> Instant.ofEpochMilli(millis);
@@ -73,16 +80,22 @@ class VolumeSharingPropertyTest {
                 logs.add(new Log(Growth.DEAD_LETTERS, random));
             }
         }
+        if (random.nextBoolean()) {
+            logs.add(tinySetAsideQueue(random));
+        }
+        freesLate = seed % 3 == 2;
         Log working = new Log(Growth.BACKLOG, random);
 
         for (int phase = 0; phase < 5; phase++) {
-            neighbour = random.nextInt(3) == 0 ? neighbour + free() : (long) ((total - own) * random.nextDouble());
+            neighbour =
+                    random.nextInt(3) == 0 ? neighbour + free() : (long) ((neighbour + free()) * random.nextDouble());
             for (int step = 0; step < 25; step++) {
-                millis += 1_000;
+                tick();
                 logs.forEach(Log::receive);
             }
             settle();
 
+            assertThat(pressure.warning()).isNull();
             if (logs.stream().anyMatch(Log::isAboveItsFloorByASegment)) {
                 assertThat(free()).isGreaterThanOrEqualTo(total / 20);
                 assertThat(working.hasRoomFor(ALARM)).isTrue();
@@ -90,18 +103,35 @@ class VolumeSharingPropertyTest {
         }
     }
 
-    /** Lets time pass until no log drops any more. */
+    private Log tinySetAsideQueue(Random random) {
+        Log log = new Log(Growth.SET_ASIDE, random);
+        log.stepsToReceive = 0;
+        log.store(10_000);
+        log.store(10_000);
+        log.enforce();
+        return log;
+    }
+
+    /** Lets a second pass. */
+    private void tick() {
+        millis += 1_000;
+        if (millis % COMMIT_MILLIS == 0) {
+            deletedBytes = 0;
+        }
+    }
+
+    /** Lets time pass until no log drops any more, and all that was deleted is free. */
     private void settle() {
         for (int quiet = 0; quiet < 3; ) {
             long before = own;
-            millis += 1_000;
-            logs.forEach(Log::enforce);
-            quiet = own == before ? quiet + 1 : 0;
+            tick();
+            logs.stream().filter(Log::isDue).forEach(Log::enforce);
+            quiet = own == before && deletedBytes == 0 ? quiet + 1 : 0;
         }
     }
 
     private long free() {
-        return total - neighbour - own;
+        return total - neighbour - own - deletedBytes;
     }
 
     private List<Log> sharing() {
@@ -136,9 +166,12 @@ class VolumeSharingPropertyTest {
 
         private long bytes;
         private long fileBytes;
+        private long dueAtMillis;
+        private int stepsToReceive;
 
         Log(Growth growth, Random random) {
             this.growth = growth;
+            stepsToReceive = growth == Growth.SET_ASIDE ? 30 : Integer.MAX_VALUE;
             bytesPerStep = (long) (total / 40.0 / Math.pow(100, random.nextDouble()));
             limit = new AutomaticLimit(this, () -> VolumeSpace.of(disk, Path.of("model")), pressure, clock);
             limit.configure(
@@ -163,16 +196,31 @@ class VolumeSharingPropertyTest {
             }
         }
 
+        /** A queue that is set aside receives nothing after the messages of its broker session. */
         void receive() {
-            limit.check();
-            if (hasRoomFor(bytesPerStep)) {
-                segments.add(new long[] {bytesPerStep, bytesPerStep});
-                bytes += bytesPerStep;
-                fileBytes += bytesPerStep;
-                own += bytesPerStep;
-                limit.sizeChanged();
+            if (stepsToReceive-- > 0) {
+                limit.check();
+                if (hasRoomFor(bytesPerStep)) {
+                    store(bytesPerStep);
+                } else {
+                    limit.writeRefused(bytesPerStep, false);
+                }
+                enforce();
+            } else if (isDue()) {
+                enforce();
             }
-            enforce();
+        }
+
+        void store(long segmentBytes) {
+            segments.add(new long[] {segmentBytes, segmentBytes});
+            bytes += segmentBytes;
+            fileBytes += segmentBytes;
+            own += segmentBytes;
+            limit.sizeChanged();
+        }
+
+        boolean isDue() {
+            return millis >= dueAtMillis;
         }
 
         void enforce() {
@@ -180,7 +228,7 @@ class VolumeSharingPropertyTest {
             long excess = bytes - limit.limit(0);
             if (excess > 0) {
                 assertThat(bytes - excess).isGreaterThanOrEqualTo(promisedFloor());
-                assertThat(free()).as("free space at a drop").isLessThan(total / 3 + bytesPerStep);
+                assertThat(free()).as("free space at a drop").isLessThan(total / 4 + bytesPerStep);
             }
             while (excess > 0) {
                 long[] oldest = segments.getFirst();
@@ -189,11 +237,19 @@ class VolumeSharingPropertyTest {
                 bytes -= dropped;
                 excess -= dropped;
                 if (oldest[0] == 0) {
-                    fileBytes -= oldest[1];
-                    own -= segments.removeFirst()[1];
+                    limit.deleting("model", this::deleteOldest);
                 }
             }
             limit.sizeChanged();
+            long waitNanos = limit.nanosUntilCheck();
+            dueAtMillis = waitNanos == Long.MAX_VALUE ? Long.MAX_VALUE : millis + waitNanos / 1_000_000;
+        }
+
+        private void deleteOldest() {
+            long size = segments.removeFirst()[1];
+            fileBytes -= size;
+            own -= size;
+            deletedBytes += freesLate ? size : 0;
         }
 
         /** As the manual states it. */
