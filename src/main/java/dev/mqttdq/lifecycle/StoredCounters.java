@@ -19,7 +19,6 @@ import tools.jackson.databind.node.ObjectNode;
 public final class StoredCounters {
     private static final Logger log = LoggerFactory.getLogger(StoredCounters.class);
     private static final String PUBLISHED = "published";
-    private static final String SET_ASIDE = "set_aside";
 
     private final Catalog catalog;
     private final QueueCounters counters;
@@ -37,9 +36,6 @@ public final class StoredCounters {
         long settlements = counters.dequeue();
         if (catalog.isShared() && settlements != savedSettlements) {
             ObjectNode counts = JsonMapper.shared().createObjectNode().put(PUBLISHED, counters.publish());
-            if (counters.setAside() > 0) {
-                counts.put(SET_ASIDE, counters.setAside());
-            }
             Stream.of(DropReason.values())
                     .filter(reason -> counters.drop(reason) > 0)
                     .forEach(reason -> counts.put(reason.label(), counters.drop(reason)));
@@ -65,7 +61,6 @@ public final class StoredCounters {
         JsonNode counts = JsonMapper.shared().readTree(catalog.read(countersKey).orElse(new byte[0]));
         counters.restart(
                 counts.path(PUBLISHED).asLong(0),
-                counts.path(SET_ASIDE).asLong(0),
                 reason -> counts.path(reason.label()).asLong(0));
         savedSettlements = counters.dequeue();
     }

@@ -10,14 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
- * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop + setAside}.
+ * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop}.
  */
 public final class QueueCounters {
 
     private final LongAdder enqueue = new LongAdder();
     private final LongAdder dequeue = new LongAdder();
     private final LongAdder publish = new LongAdder();
-    private final LongAdder setAside = new LongAdder();
     private final Map<DropReason, LongAdder> drop = new ConcurrentHashMap<>();
 
     private final Map<DropReason, Long> inherited = new ConcurrentHashMap<>();
@@ -51,12 +50,12 @@ public final class QueueCounters {
         return evictions;
     }
 
-    /** Messages stored, including those found on disk at startup. */
+    /** Messages stored, including those found on disk at startup, and without those left in an orphaned queue. */
     public long enqueue() {
         return enqueue.sum();
     }
 
-    /** Messages whose settlement is on disk, or that were left in an orphaned queue. */
+    /** Messages whose settlement is on disk. */
     public long dequeue() {
         return dequeue.sum();
     }
@@ -80,16 +79,12 @@ public final class QueueCounters {
         return drop.keySet().stream().filter(reasons).mapToLong(this::drop).sum();
     }
 
-    /** Messages that were left in an orphaned queue. */
-    public long setAside() {
-        return setAside.sum();
-    }
-
-    /** The backlog stays in an orphaned queue. It is neither queued here nor dropped. */
+    /**
+     * The backlog stays in an orphaned queue, where it is neither queued here nor dropped. It leaves the counters,
+     * because the bridge that recovers it counts it again.
+     */
     public void setBacklogAside() {
-        long queued = enqueue() - dequeue();
-        setAside.add(queued);
-        dequeue.add(queued);
+        enqueue.add(dequeue() - enqueue());
     }
 
     /** The part of {@link #drop(DropReason)} that other owners counted. */
@@ -137,15 +132,14 @@ public final class QueueCounters {
     }
 
     /** Continues from the settlements that another owner counted, with no message queued. No partition may be open. */
-    public void restart(long published, long wereSetAside, ToLongFunction<DropReason> dropped) {
+    public void restart(long published, ToLongFunction<DropReason> dropped) {
         set(publish, published);
         for (DropReason reason : DropReason.values()) {
             long total = dropped.applyAsLong(reason);
             inherited.merge(reason, total - drop(reason), Long::sum);
             set(adder(reason), total);
         }
-        set(setAside, wereSetAside);
-        set(dequeue, published + drop() + wereSetAside);
+        set(dequeue, published + drop());
         set(enqueue, dequeue());
     }
 

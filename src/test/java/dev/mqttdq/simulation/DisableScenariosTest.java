@@ -2,6 +2,7 @@ package dev.mqttdq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.simulation.ModelBroker.Publication;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,6 +83,54 @@ class DisableScenariosTest {
         assertThat(site.bridge("up").statusReason()).isEqualTo("Disabled; 2 messages set aside");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recoveredMessagesCountOnce(boolean hasRunMeanwhile) throws IOException {
+        disableWithBacklog(this::publishTwo);
+        if (hasRunMeanwhile) {
+            site.reload(UP);
+            site.run();
+            assertCounted("up", 0);
+        }
+
+        site.reload(UP + recovering());
+        site.run();
+
+        assertCounted("up", 2);
+    }
+
+    @Test
+    void messagesThatAnotherBridgeRecoversCountOnlyThere() throws IOException {
+        String rescue = "bridges.rescue { remote = cloud, filter_topic = \"other/#\" }\n";
+        disableWithBacklog(this::publishTwo);
+
+        site.reload(UP + rescue + recovering().replace("bridges.up.", "bridges.rescue."));
+        site.run();
+
+        assertCounted("up", 0);
+        assertCounted("rescue", 2);
+    }
+
+    @Test
+    void aBacklogInAFormerDirectoryLeavesTheCounters() {
+        site.start(UP);
+
+        site.duringOutage(() -> {
+            publishTwo();
+            site.run();
+            site.reload(UP + "bridges.up.queue.base_dir = elsewhere");
+        });
+
+        assertCounted("up", 0);
+    }
+
+    private void assertCounted(String bridge, long delivered) {
+        MessageCounts counts = site.bridge(bridge).counts();
+        assertThat(List.of(counts.enqueue(), counts.dequeue(), counts.publish()))
+                .containsOnly(delivered);
+        assertThat(counts.drop()).isZero();
+    }
+
     @Test
     void theCountOutlastsARestartAndEnabling() {
         disableWithBacklog(this::publishTwo);
@@ -158,6 +207,7 @@ class DisableScenariosTest {
         site.replay("up");
 
         assertThat(site.cloud.values("d/1")).containsExactly("value", "value");
+        assertCounted("up", 2);
     }
 
     @ParameterizedTest

@@ -4,6 +4,7 @@ import dev.mqttdq.bridge.BridgeAssembly;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
@@ -20,6 +21,7 @@ import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.queues.registry.QueueRefusedException;
 import dev.mqttdq.replay.ReplayProgress;
 import dev.mqttdq.replay.ReplayRange;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.StorageException;
@@ -323,6 +325,26 @@ final class SimulatedService implements ActiveConfiguration {
                 .filter(BridgeSnapshot::enabled)
                 .forEach(bridge -> statuses.put(bridge.name(), status(bridge)));
         return statuses;
+    }
+
+    /** Whether the counters of each bridge and queue account for every message that is not stored any more. */
+    boolean countersAddUp() {
+        if (queues == null || !platform.isAlive()) {
+            return true;
+        }
+        return bridges.operations().bridges().stream().allMatch(SimulatedService::addsUp)
+                && queues.operations().queues().stream().map(QueueView::stats).allMatch(SimulatedService::addsUp);
+    }
+
+    private static boolean addsUp(BridgeSnapshot bridge) {
+        MessageCounts counts = bridge.counts();
+        long queued = bridge.buffered() + bridge.backlog() + bridge.inflight();
+        return counts.dequeue() == counts.publish() + counts.drop() && counts.enqueue() == counts.dequeue() + queued;
+    }
+
+    private static boolean addsUp(QueueStats queue) {
+        long removed = queue.dropped() + queue.expired() + queue.replaced() + queue.deleted() + queue.exported();
+        return queue.enqueued() == queue.acked() + removed + queue.messages();
     }
 
     /** The current bridge of this name, or the queue; null if there is none. */

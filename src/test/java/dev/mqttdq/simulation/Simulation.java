@@ -121,6 +121,10 @@ final class Simulation {
         }
         liveness.run();
         drain();
+        runUntil(
+                "the counters do not add up after the drain",
+                () -> {},
+                () -> hosts.all().stream().allMatch(host -> host.service().countersAddUp()));
         hosts.all().forEach(Host::compareAllCounters);
         ledger.runEnded(retained());
     }

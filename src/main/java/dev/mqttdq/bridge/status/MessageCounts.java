@@ -9,8 +9,9 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The message counters of a {@link BridgeSnapshot}.
  *
- * @param enqueue Messages accepted, including those found on disk at startup
- * @param dequeue Messages settled on disk (published or dropped), or left in an orphaned queue
+ * @param enqueue Messages accepted, including those found on disk at startup, and without those left in an orphaned
+ *     queue
+ * @param dequeue Messages settled on disk (published or dropped)
  * @param publish Messages delivered to the remote
  * @param drop Messages dropped or dead-lettered
  * @param dropByReason Drops by reason; reasons that never occurred are absent

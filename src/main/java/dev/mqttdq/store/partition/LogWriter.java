@@ -182,6 +182,15 @@ final class LogWriter {
         return log.checkpoint().thenRun(() -> unrecorded.recorded(covered, counters));
     }
 
+    /**
+     * Also counts the settlements whose checkpoint has failed, because it may have reached the disk. If it has not, the
+     * next writer finds those messages and counts them again, so the counters add up either way.
+     */
+    void close() {
+        unrecorded.recorded(unrecorded.copy(), counters);
+        log.close();
+    }
+
     /** Larger checkpoints are written less often, which bounds their share of the I/O. */
     long checkpointDelayNanos() {
         if (log.isCheckpointUrgent()) {

@@ -268,7 +268,7 @@ final class PartitionWorker {
             }
             open.content().indexes().close();
             open.content().endScan();
-            new RetriedStep(context).attempt(open.log()::close);
+            new RetriedStep(context).attempt(open::close);
         }
         appends.failAll();
         state = state.transitionTo(PartitionState.CLOSED);
