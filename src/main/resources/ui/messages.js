@@ -193,7 +193,7 @@ function stateOf({state, reason, detail, delivered_at: delivered}) {
     return `${words(reason)}: ${detail}`;
   }
   if (delivered) {
-    return `${detail ? 'Sent, unconfirmed' : 'Delivered'} ${moment(delivered, true)}`;
+    return `${detail ? detail[0].toUpperCase() + detail.slice(1) : 'Delivered'} ${moment(delivered, true)}`;
   }
   return detail ? `${STATES[state]}: ${detail}` : STATES[state];
 }

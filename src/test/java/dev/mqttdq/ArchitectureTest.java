@@ -90,7 +90,9 @@ class ArchitectureTest {
             Map.entry(
                     "ingress.session.stored",
                     List.of("LocalSubscription", "Selection", "SessionCallbacks", "SessionStore")),
-            Map.entry("egress.feed", List.of("DeliveryProblem", "RetainedOrder", "SendGate", "SendingContext")),
+            Map.entry(
+                    "egress.feed",
+                    List.of("DeliveryProblem", "DeliveryRecord", "RetainedOrder", "SendGate", "SendingContext")),
             Map.entry("egress.send", List.of("RemotePublisher", "RemoteTopics")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),

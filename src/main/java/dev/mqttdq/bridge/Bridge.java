@@ -13,6 +13,7 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
@@ -43,8 +44,8 @@ import dev.mqttdq.store.StreamKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -135,7 +136,8 @@ final class Bridge implements RunningUnit {
         replays = delivered == null
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
-        Consumer<StoredMessage> published = replays == null ? stored -> {} : replays::published;
+        BiConsumer<StoredMessage, DeliveryRecord> published =
+                replays == null ? (stored, how) -> {} : replays::published;
         remoteHistory =
                 new RemoteHistory(settings, context.engine().catalog(), context.blockingTasks(), context.nanoTime());
         outbound = new OutboundFlow(

@@ -16,6 +16,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.DeadLetters;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
@@ -45,7 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -217,7 +218,7 @@ final class BridgeCounters {
             RemoteLinks links,
             SendGate gate,
             InstantSource systemClock,
-            Consumer<StoredMessage> delivered,
+            BiConsumer<StoredMessage, DeliveryRecord> delivered,
             RemoteHistory.Server remote,
             Predicate<String> excluded,
             UnaryOperator<String> responseTopics) {

@@ -1,6 +1,7 @@
 package dev.mqttdq.replay;
 
 import dev.mqttdq.config.settings.StorageSettings;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -32,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * deleted, expired or replaced is never among them. Delivery does not wait for the copy: a crash or a slow disk may
  * leave one out. Thread-safe.
  *
- * <p>A record's time is that of the delivery, so that the partition's age limit counts from there. Its key is the
- * original arrival time.
+ * <p>A record's time is that of the delivery, so that the partition's age limit counts from there. Its
+ * {@link CopyKey} has the original arrival time.
  */
 public final class DeliveredMessages {
 
@@ -181,7 +182,7 @@ public final class DeliveredMessages {
     }
 
     /** Keeps a message, unless it is itself a copy of an earlier one. */
-    void add(StoredMessage delivered) {
+    void add(StoredMessage delivered, DeliveryRecord how) {
         boolean replayed = Append.isReplayed(delivered.key()) && !Append.isImported(delivered);
         if (replayed || Append.isRestored(delivered.key())) {
             return;
@@ -198,7 +199,9 @@ public final class DeliveredMessages {
         }
         pendingBytes.addAndGet(weight);
         partition.append(
-                message.withArrival(clock.millis()), Long.toString(message.arrivedAtMillis()), new AppendListener() {
+                message.withArrival(clock.millis()),
+                CopyKey.encode(message.arrivedAtMillis(), how),
+                new AppendListener() {
                     @Override
                     public void stored() {
                         pendingBytes.addAndGet(-weight);
@@ -282,7 +285,7 @@ public final class DeliveredMessages {
 
     /** Decodes one of the {@link #stored} copies. */
     public static DeliveredMessage entry(StoredMessage stored) {
-        long arrival = Long.parseLong(Objects.requireNonNull(stored.key()));
+        long arrival = CopyKey.parse(Objects.requireNonNull(stored.key())).arrivalMillis();
         return new DeliveredMessage(
                 stored.offset(),
                 stored.message().withArrival(arrival),

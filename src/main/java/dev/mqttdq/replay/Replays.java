@@ -1,6 +1,7 @@
 package dev.mqttdq.replay;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.store.Append;
@@ -106,12 +107,12 @@ public final class Replays {
     }
 
     /** Receives each message that the remote has acknowledged. */
-    public void published(StoredMessage message) {
+    public void published(StoredMessage message, DeliveryRecord how) {
         Replay replay = latest.get();
         if (replay != null && Append.isReplayed(message.key())) {
             replay.delivered(message.message());
         }
-        kept.add(message);
+        kept.add(message, how);
     }
 
     /** Keeps evicting what the backlog or the volume needs, until the bridge's loop is closed. */

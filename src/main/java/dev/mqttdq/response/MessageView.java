@@ -14,7 +14,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param id Absent in a tail
  * @param size Payload size in bytes
  * @param reason Why the message was dead-lettered
- * @param detail More about a dead letter; why the remote refuses a queued message; or that a delivery is unconfirmed
+ * @param detail More about a dead letter; why the remote refuses a queued message; or why a delivered one may not
+ *     have arrived
  * @param deliveredAt When a kept message was delivered
  * @param state "waiting", "inflight", "dead" or "delivered"; absent in an export of one state
  */

@@ -332,7 +332,7 @@ class ConnectorTest {
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),
-                        stored -> {},
+                        (stored, how) -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
                         PaceInputs.receiving(() -> 0),

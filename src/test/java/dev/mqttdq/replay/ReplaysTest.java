@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
@@ -89,7 +90,7 @@ class ReplaysTest {
         @Override
         public void append(ApplicationMessage message, String key, AppendListener listener) {
             if (toDrop.getAndDecrement() <= 0) {
-                replays.published(new StoredMessage(0, message, key));
+                replays.published(new StoredMessage(0, message, key), DeliveryRecord.RECEIPT);
             }
             listener.stored();
         }
@@ -130,7 +131,9 @@ class ReplaysTest {
 
     private void deliver(int messages) {
         for (int i = 0; i < messages; i++) {
-            replays.published(new StoredMessage(i, QueueFixture.message("m" + i).withArrival(now.get()), null));
+            replays.published(
+                    new StoredMessage(i, QueueFixture.message("m" + i).withArrival(now.get()), null),
+                    DeliveryRecord.RECEIPT);
         }
     }
 

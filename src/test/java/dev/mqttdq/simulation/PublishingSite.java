@@ -139,7 +139,7 @@ final class PublishingSite implements AutoCloseable {
                         SendGate.OPEN,
                         stats -> {},
                         scheduler.clock(),
-                        stored -> {},
+                        (stored, how) -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
                         PaceInputs.receiving(() -> 0),

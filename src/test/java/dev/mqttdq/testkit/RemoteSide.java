@@ -85,7 +85,7 @@ public final class RemoteSide implements AutoCloseable {
                         SendGate.OPEN,
                         stats -> {},
                         InstantSource.system(),
-                        stored -> {},
+                        (stored, how) -> {},
                         (message, added) -> {},
                         new RetainedOrder(),
                         PaceInputs.receiving(() -> 0),

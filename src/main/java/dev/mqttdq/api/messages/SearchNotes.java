@@ -4,18 +4,19 @@ import dev.mqttdq.api.messages.MessageSearch.Match;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.FilterLevels;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.replay.CopyKey;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.StoredMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,16 +90,16 @@ final class SearchNotes {
     /** Null if the state says everything. */
     @Nullable
     String detail(Match match) {
+        StoredMessage found = match.found().stored();
+        if (match.source().state() == MessageState.DELIVERED) {
+            return CopyKey.parse(Objects.requireNonNull(found.key())).doubt();
+        }
         if (bridge == null || match.source().state() == MessageState.DEAD) {
             return null;
         }
-        ApplicationMessage message = match.found().stored().message();
-        if (match.source().state() == MessageState.DELIVERED) {
-            boolean unconfirmed =
-                    !bridge.batch().isEnabled() && bridge.remoteQos().apply(message.qos()) == Qos.AT_MOST_ONCE;
-            return unconfirmed ? "sent, unconfirmed" : null;
-        }
-        String topic = problems.isEmpty() ? null : ExportOrigin.remoteTopic(bridge, message.topic());
+        String topic = problems.isEmpty()
+                ? null
+                : ExportOrigin.remoteTopic(bridge, found.message().topic());
         if (topic == null) {
             return null;
         }

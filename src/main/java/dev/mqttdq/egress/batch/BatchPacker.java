@@ -6,6 +6,7 @@ import dev.mqttdq.config.settings.BatchSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.DeliveryOutcomes;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.send.Outgoing;
@@ -150,7 +151,8 @@ final class BatchPacker {
                 room = Math.max(1, room);
                 cursor.feed.readNext();
             }
-            if (cursor.collect(room, message -> outcomes.published(cursor.feed, message, now))) {
+            if (cursor.collect(
+                    room, message -> outcomes.published(cursor.feed, message, now, DeliveryRecord.RECEIPT))) {
                 collectedAt = now;
             }
             cursor.feed.recordPublished();

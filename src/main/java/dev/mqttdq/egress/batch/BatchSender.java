@@ -8,6 +8,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.send.BacklogWatch;
@@ -260,11 +261,12 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private void settleInOrder() {
         while (!unsettled.isEmpty() && isDelivered(unsettled.element())) {
             BatchDelivery delivery = unsettled.remove();
+            DeliveryRecord how = receipts == null ? delivery.record() : DeliveryRecord.RECEIPT;
             for (StreamCursor.Section section : delivery.batch().sections()) {
                 section.cursor().settled(section);
                 section.messages()
                         .forEach(message ->
-                                outcomes().published(section.cursor().feed, message, delivery.sentAtNanos()));
+                                outcomes().published(section.cursor().feed, message, delivery.sentAtNanos(), how));
             }
             // A receipt proves that a receiver has the messages.
             if (receipts == null && delivery.hadNoSubscribers()) {

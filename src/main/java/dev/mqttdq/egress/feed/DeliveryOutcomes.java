@@ -35,7 +35,7 @@ public final class DeliveryOutcomes {
         this.context = context;
     }
 
-    public void published(PartitionFeed feed, StoredMessage stored, long sentAtNanos) {
+    public void published(PartitionFeed feed, StoredMessage stored, long sentAtNanos, DeliveryRecord how) {
         Boolean hasArrivalField = feed.takeArrivalField(stored);
         if (hasArrivalField != null) {
             context.sending().arrivalFields().accept(stored.message(), hasArrivalField);
@@ -45,7 +45,7 @@ public final class DeliveryOutcomes {
         }
         feed.endRejection(stored);
         feed.settle(stored, Settlement.PUBLISHED);
-        context.sending().delivered().accept(stored);
+        context.sending().delivered().accept(stored, how);
         context.sending()
                 .publishLatency()
                 .accept(

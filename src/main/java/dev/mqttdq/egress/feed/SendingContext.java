@@ -48,7 +48,7 @@ public record SendingContext(
         SendGate gate,
         Consumer<BatchStats> batches,
         InstantSource systemClock,
-        Consumer<StoredMessage> delivered,
+        BiConsumer<StoredMessage, DeliveryRecord> delivered,
         BiConsumer<ApplicationMessage, Boolean> arrivalFields,
         RetainedOrder retainedOrder,
         DrainPace.Inputs pace,

@@ -43,7 +43,7 @@ public final class Delivery extends Transmission {
             sender.outcomes().countNoSubscribers(1);
         }
         sender.subscribers().accepted(this, sender.now());
-        sender.outcomes().published(feed, message, sentAtNanos());
+        sender.outcomes().published(feed, message, sentAtNanos(), record());
     }
 
     @Override

@@ -150,7 +150,7 @@ final class SubscriberWatch {
     void accepted(Delivery delivery, long nowNanos) {
         unheard.accepted(delivery, overtaken -> {
             outcomes.countNoSubscribers(1);
-            outcomes.published(overtaken.feed, overtaken.message, overtaken.sentAtNanos());
+            outcomes.published(overtaken.feed, overtaken.message, overtaken.sentAtNanos(), overtaken.record());
         });
         // The subscriber of a test message is the probe, which does not return.
         if (reportsSubscribers && delivery.publish().qos() == Qos.AT_LEAST_ONCE && !delivery.isTest()) {

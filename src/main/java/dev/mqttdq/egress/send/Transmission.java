@@ -1,6 +1,8 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.ProtocolVersion;
+import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.PublishAttempt;
 import dev.mqttdq.egress.retry.PublishFailure;
@@ -36,6 +38,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
     private final OutboundPublish publish;
     private final LinkShare.Sent sent;
     private final int number;
+    private final ProtocolVersion version;
     private boolean noSubscribers;
     private final PublishExchange exchange = new PublishExchange(this::transferred, () -> noSubscribers = true);
     private State state = State.CREATED;
@@ -48,6 +51,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         this.sender = sender;
         this.publish = publish;
         this.number = number;
+        version = sender.limits.features().version();
         exchange.crossTopicWait = crossTopicWait(sender.settings);
         sender.window.add(publish);
         if (publish.retain()) {
@@ -69,6 +73,10 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
 
     public final OutboundPublish publish() {
         return publish;
+    }
+
+    public final DeliveryRecord record() {
+        return new DeliveryRecord(publish.qos(), version);
     }
 
     final PublishExchange exchange() {

@@ -88,7 +88,7 @@ class DeliveryTest {
                     SendGate.OPEN,
                     stats -> {},
                     InstantSource.system(),
-                    stored -> {},
+                    (stored, how) -> {},
                     (message, added) -> {},
                     new RetainedOrder(),
                     PaceInputs.receiving(() -> 0),
