@@ -274,7 +274,7 @@ const scenarios = {
     await fill(ofQueue('stale'), 1, 'stale/a', 1, new Date(Date.now() - 3_600_000));
     await patch({notify: {at: ['cloud'], interval_s: 1}, fleet: {source: 'cloud', topic: 'mqtt-dq/+'}});
     await open('fleet');
-    await page.locator('summary.site').getByText('behind', {exact: true}).waitFor();
+    await page.locator('summary.site').getByText('behind · queue stale has an old backlog').waitFor();
   },
 
   async aQueueOfOutcomesNeedsNoConsumer() {

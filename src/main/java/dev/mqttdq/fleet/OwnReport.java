@@ -11,9 +11,11 @@ import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
+import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -112,21 +115,25 @@ final class OwnReport implements InstanceReport {
                 .filter(queue -> !queue.definition().settings().holdsOutcomes())
                 .toList();
         if (!backlogs.isEmpty()) {
-            fields.put(
-                    "queue_waiting",
-                    backlogs.stream()
-                            .mapToLong(queue -> queue.stats().messages())
-                            .sum());
+            fields.put("queue_waiting", sum(backlogs, QueueStats::messages));
+            fields.put("queue_drop", sum(backlogs, stats -> stats.dropped() + stats.expired()));
+            fields.put("queue_dead_letters", sum(backlogs, QueueStats::deadLetters));
         }
         backlogs.stream()
                 .filter(queue -> shouldKeepUp(queue.definition().settings()))
-                .mapToLong(queue -> queue.stats().oldestAgeMs())
-                .max()
-                .ifPresent(millis -> fields.put("queue_oldest_age_ms", millis));
+                .max(Comparator.comparingLong(queue -> queue.stats().oldestAgeMs()))
+                .ifPresent(oldest -> {
+                    fields.put("queue_oldest_age_ms", oldest.stats().oldestAgeMs());
+                    fields.put("queue_oldest", oldest.definition().name());
+                });
         fields.put(
                 "link_bytes",
                 traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
         return fields;
+    }
+
+    private static long sum(List<QueueView> queues, ToLongFunction<QueueStats> count) {
+        return queues.stream().map(QueueView::stats).mapToLong(count).sum();
     }
 
     /** A command may wait for a sleeping device, and a last value for its first reader. */

@@ -48,6 +48,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
      * @param certificateExpiry the earliest of its certificates
      * @param queueWaiting the backlog of its message queues
      * @param queueOldestAgeMs of the queues whose messages should not wait
+     * @param queues further figures of its message queues
      * @param linkBytes what the links to all its remotes have carried this month
      * @param fallback names the fallback servers that it uses. It is not stored, because it is soon outdated.
      */
@@ -60,10 +61,23 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
             @Nullable Instant certificateExpiry,
             @Nullable Long queueWaiting,
             @Nullable Long queueOldestAgeMs,
+            @Nullable Queues queues,
             @Nullable Long linkBytes,
             @JsonIgnore @Nullable String fallback) {
 
-        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null, null, null, null);
+        public static final Instance UNKNOWN = new Instance(null, null, null, null, null, null, null, null, null, null);
+    }
+
+    /**
+     * Sums over a site's message queues.
+     *
+     * @param oldest the queue to which {@code queueOldestAgeMs} refers; null if the site has no such queue
+     */
+    @JsonNaming(SnakeCaseStrategy.class)
+    public record Queues(
+            long drop, long deadLetters, @Nullable String oldest) {
+
+        static final Queues NONE = new Queues(0, 0, null);
     }
 
     /** The fields are those of the status message. */
@@ -110,8 +124,16 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
                 message.hasNonNull("certificate_expiry") ? time(message, "certificate_expiry", ANY_YEAR) : null,
                 optionalCount(message, "queue_waiting"),
                 optionalCount(message, "queue_oldest_age_ms"),
+                message.hasNonNull("queue_drop") ? queues(message) : null,
                 optionalCount(message, "link_bytes"),
                 message.hasNonNull("fallback") ? text(message, "fallback") : null);
+    }
+
+    private static Queues queues(JsonNode message) {
+        return new Queues(
+                count(message, "queue_drop"),
+                count(message, "queue_dead_letters"),
+                message.hasNonNull("queue_oldest") ? text(message, "queue_oldest") : null);
     }
 
     private static @Nullable Long optionalCount(JsonNode message, String field) {

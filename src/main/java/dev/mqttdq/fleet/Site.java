@@ -58,7 +58,7 @@ public record Site(
         if (reason() != null) {
             return Status.DEGRADED;
         }
-        return oldestAgeMs() > BEHIND.toMillis() ? Status.BEHIND : Status.OK;
+        return behind() == null ? Status.OK : Status.BEHIND;
     }
 
     /** Within a status: the longest without contact if it is unreachable, otherwise the oldest and largest backlog. */
@@ -77,7 +77,7 @@ public record Site(
         if (nameShared) {
             return "several sites report under this name; set mqtt-dq.node-name at each, then remove this site";
         }
-        long deadLetters = sum(Report.Bridge::deadLetters);
+        long deadLetters = deadLetters();
         Stream<String> ofBridge = bridges().stream()
                 .filter(bridge -> !bridge.healthy())
                 .limit(1)
@@ -117,8 +117,38 @@ public record Site(
         return report == null ? List.of() : report.bridges();
     }
 
-    public long sum(ToLongFunction<Report.Bridge> count) {
+    long sum(ToLongFunction<Report.Bridge> count) {
         return bridges().stream().mapToLong(count).sum();
+    }
+
+    private Report.Queues queues() {
+        return Objects.requireNonNullElse(instance().queues(), Report.Queues.NONE);
+    }
+
+    /** The dropped or dead-lettered messages of its bridges and message queues. */
+    public long drop() {
+        return sum(Report.Bridge::drop) + queues().drop();
+    }
+
+    public long deadLetters() {
+        return sum(Report.Bridge::deadLetters) + queues().deadLetters();
+    }
+
+    /** Names the bridge or queue with the oldest backlog; null unless that is old enough for {@link Status#BEHIND}. */
+    public @Nullable String behind() {
+        long oldest = oldestAgeMs();
+        if (oldest <= BEHIND.toMillis()) {
+            return null;
+        }
+        for (Report.Bridge bridge : bridges()) {
+            if (bridge.oldestAgeMs() == oldest) {
+                String cause = bridge.reason() == null ? "" : ": " + bridge.reason();
+                return "bridge " + bridge.name() + " has an old backlog" + cause;
+            }
+        }
+        // Sites before 0.17.0 do not name the queue.
+        String queue = queues().oldest() == null ? "a queue" : "queue " + queues().oldest();
+        return queue + " has an old backlog";
     }
 
     /** The backlog of its bridges and message queues. */

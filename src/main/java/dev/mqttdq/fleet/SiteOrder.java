@@ -32,8 +32,8 @@ public enum SiteOrder implements Labelled {
                 by(site -> site.report() == null ? null : natural(site.report().version()), descending);
             case WAITING -> byCount(Site::waiting, descending);
             case OLDEST_AGE_MS -> byCount(Site::oldestAgeMs, descending);
-            case DROP -> byCount(site -> site.sum(Report.Bridge::drop), descending);
-            case DEAD_LETTERS -> byCount(site -> site.sum(Report.Bridge::deadLetters), descending);
+            case DROP -> byCount(Site::drop, descending);
+            case DEAD_LETTERS -> byCount(Site::deadLetters, descending);
             case CONFIG_HASH -> by(site -> site.instance().configHash(), descending);
             case FREE_BYTES -> by(site -> site.instance().freeBytes(), descending);
             case LINK_BYTES -> by(site -> site.instance().linkBytes(), descending);

@@ -177,7 +177,7 @@ class ApiTestApplication {
                 now,
                 "0.4.0",
                 List.of(new Report.Bridge("up", "disconnected", "refused", 3, 4, 5, 6, 7, 8)),
-                new Report.Instance("1f0c", null, "9c1d04e7", 1L << 30, now, null, null, null, null));
+                new Report.Instance("1f0c", null, "9c1d04e7", 1L << 30, now, null, null, null, null, null));
         FleetView view = new FleetView(
                 null,
                 List.of(new Site("plant-7", true, now, report, false), new Site("plant-8", false, null, null, false)),

@@ -61,7 +61,7 @@ class FleetIT {
                         local.server = "%s"
                         remotes.down.server = "127.0.0.1:%d"
                         bridges.up { remote = down, filter_topic = "t/#", remote_topic = "${topic}" }
-                        queues.declare.jobs.topic_filter = "jobs/#"
+                        queues.declare.jobs { topic_filter = "jobs/#", limits.max_message_count = 50, dead_letter_limits = true }
                         listener.enabled = false
                         """.formatted(broker.address(), Ports.free()));
         try (Subscriber reports = Subscriber.to(broker, "mqtt-dq/plant-7/report");
@@ -71,11 +71,13 @@ class FleetIT {
                         .at("/bridges/0/local_connected")
                         .asBoolean());
                 running.queues().awaitConnected("jobs");
-                Publisher.publishAll(broker, 50, 1, "jobs/1");
+                Publisher.publishAll(broker, 57, 1, "jobs/1");
                 Publisher.publishAll(broker, 3, 1, "t/1");
                 await().until(() -> reports.log().arrivals().stream()
                         .anyMatch(report -> report.text().contains("\"waiting\":3")
-                                && report.text().contains("\"queue_waiting\":50")));
+                                && report.text()
+                                        .contains("\"queue_waiting\":50,\"queue_drop\":7,\"queue_dead_letters\":7")
+                                && report.text().contains("\"queue_oldest\":\"jobs\"")));
             }
             await().untilAsserted(() -> assertThat(states.log().arrivals())
                     .extracting(Arrival::text)
@@ -90,7 +92,7 @@ class FleetIT {
             assertThat(shell.run(page.blocks("sh").get(0)))
                     .contains("Sites: 1 offline, 0 stale", "Skipped messages: 2")
                     .containsPattern(
-                            "plant-7 +offline +\\d+\\S+ +\\S+ +53 .* up: All connector slots are disconnected");
+                            "plant-7 +offline +\\d+\\S+ +\\S+ +53 +\\S+ +7 +7 .* up: All connector slots are disconnected");
             JsonNode reported = headquarters.json("/fleet").at("/sites/0");
             assertThat(reported.path("config_hash").asString()).matches("[0-9a-f]{8}");
             assertThat(reported.path("free_bytes").asLong()).isPositive();

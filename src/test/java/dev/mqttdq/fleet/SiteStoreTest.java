@@ -36,7 +36,7 @@ class SiteStoreTest {
                     TIME,
                     "0.5.0",
                     List.of(),
-                    new Report.Instance("1f", "rejected", "9c", 7L, TIME, null, null, null, null)),
+                    new Report.Instance("1f", "rejected", "9c", 7L, TIME, null, null, null, null, null)),
             true);
 
     @TempDir
@@ -115,6 +115,24 @@ class SiteStoreTest {
                 .singleElement()
                 .returns(8L, Site::oldestAgeMs)
                 .returns(9L, site -> site.instance().linkBytes());
+    }
+
+    @Test
+    void readsFormatFive() throws IOException {
+        Path fleet = Files.createDirectory(directory.resolve("fleet"));
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(fleet.resolve("sites-3.json.gz")))) {
+            out.write("""
+                    {"version":5,"origin":"cloud s/+","sites":[{"name":"c","online":true,"last_contact":"2026-01-15T10:00:00Z",
+                    "name_shared":false,"report":{"time":"2026-01-15T10:00:00Z","version":"0.17.0","bridges":[],"instance":{"id":"1f",
+                    "problem":null,"config_hash":"9c","free_bytes":7,"certificate_expiry":null,"queue_waiting":50,
+                    "queue_oldest_age_ms":8,"queues":{"drop":3,"dead_letters":2,"oldest":"jobs"},"link_bytes":9}}}]}
+                    """.getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(store("cloud s/+").load())
+                .singleElement()
+                .returns(
+                        new Report.Queues(3, 2, "jobs"), site -> site.instance().queues());
     }
 
     private SiteStore store(String origin) {

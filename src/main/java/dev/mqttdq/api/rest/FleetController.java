@@ -126,7 +126,8 @@ class FleetController {
 
     /** A fallback server is named, although it does not degrade the site. */
     private static @Nullable String reason(Site site) {
-        return Stream.of(site.reason(), site.instance().fallback())
+        String cause = site.reason() == null ? site.behind() : site.reason();
+        return Stream.of(cause, site.instance().fallback())
                 .filter(Objects::nonNull)
                 .reduce((problem, fallback) -> problem + "; " + fallback)
                 .orElse(null);
@@ -142,8 +143,8 @@ class FleetController {
                 report == null ? null : report.version(),
                 report == null ? null : site.waiting(),
                 report == null ? null : site.oldestAgeMs(),
-                report == null ? null : site.sum(Report.Bridge::drop),
-                report == null ? null : site.sum(Report.Bridge::deadLetters),
+                report == null ? null : site.drop(),
+                report == null ? null : site.deadLetters(),
                 site.instance().configHash(),
                 site.instance().freeBytes(),
                 site.hasLowDisk(),

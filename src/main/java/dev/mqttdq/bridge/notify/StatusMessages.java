@@ -194,7 +194,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         private void poll() {
             List<BridgeSnapshot> now = bridges.bridges();
             List<String> states = now.stream()
-                    .map(bridge -> bridge.name() + " " + bridge.status() + " " + bridge.statusReason())
+                    .map(bridge -> bridge.name() + " " + bridge.status() + " " + reason(bridge))
                     .toList();
             String problem = instance.problem();
             if (!states.equals(lastStates)
@@ -296,11 +296,17 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         }
     }
 
+    /** A pause explains an old backlog. It is reported without the account, because other sites may read the report. */
+    private static @Nullable String reason(BridgeSnapshot bridge) {
+        String reason = bridge.statusReason();
+        return reason == null && bridge.paused() ? "Paused by an operator" : reason;
+    }
+
     private static Map<String, Object> bridge(BridgeSnapshot bridge) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", bridge.name());
         fields.put("status", bridge.status().label());
-        fields.put("reason", bridge.statusReason());
+        fields.put("reason", reason(bridge));
         fields.put("waiting", bridge.buffered() + bridge.backlog() + bridge.inflight());
         fields.put("disk_bytes", bridge.diskBytes());
         fields.put("oldest_age_ms", bridge.oldestAgeMs());
