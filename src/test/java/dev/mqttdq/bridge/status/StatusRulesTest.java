@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.BridgeSnapshotBuilder;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
+import dev.mqttdq.config.value.Records;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
+import dev.mqttdq.egress.flow.Bottleneck;
+import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.status.WarningKind;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -333,6 +336,19 @@ class StatusRulesTest {
 
         assertThat(bridge.statusReason()).startsWith(reason).endsWith(text);
         assertThat(bridge.advice()).endsWith(advice);
+    }
+
+    @Test
+    void theAdviceOnReceiveMaximumNamesTheSettingOfEachBroker() {
+        BridgeSnapshot waiting = BridgeSnapshotBuilder.bridge("b")
+                .buffer(BridgeSnapshotBuilder.bufferRow(0, true, false, 100, 1_000, 1L << 30, 10_000, null))
+                .connected(0, 20)
+                .build();
+        LinkReport limited = LinkReport.of(new FlowStats(0, 20, Bottleneck.RECEIVE_MAXIMUM, null), 0);
+
+        assertThat(Records.copy(BridgeSnapshot.class, waiting, Map.of("link", limited))
+                        .advice())
+                .contains("in mosquitto max_inflight_messages", "in EMQX mqtt.max_inflight");
     }
 
     @Test

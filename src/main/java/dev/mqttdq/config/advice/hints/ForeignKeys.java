@@ -80,8 +80,10 @@ final class ForeignKeys {
             broker("topics?", "it belongs at 'bridges.<name>.filter_topic' or 'bridges.<name>.remote_topic'"));
 
     private static final List<Hint> OF_BRIDGE = List.of(
-            bridge("enabled", "it belongs at 'enable', where false deletes the bridge's backlog"),
-            bridge("disabled?|paused?", "remove it, and use the pause command; enable = false deletes the backlog"),
+            bridge("enabled", "it belongs at 'enable', where false sets the backlog aside and stores no new messages"),
+            bridge(
+                    "disabled?|paused?",
+                    "remove it, and use the pause command; enable = false sets the backlog aside and stores no new messages"),
             bridge("name", BLOCK_NAME),
             bridge("port", "the port is part of 'remotes.<name>.server'"),
             bridge(ADDRESS, "it belongs at 'remotes.<name>.server', and 'remote' names that remote"),
@@ -172,14 +174,14 @@ final class ForeignKeys {
                     TLS + "(keystore.*|key(file)?pass.*|passphrase|pkcs12|p12|pfx)|sslpass(word)?",
                     "it is part of a Spring SSL bundle, which 'queues.listener.ssl.bundle' names"),
             listener(
-                    "username|password(file)?",
+                    "username|password",
                     "it is part of 'queues.listener.users', as in users.NAME = \"{bcrypt}…\"; see the hash command"),
             listener("acl(file)?|permissions|authorization", "rules"),
             listener("sessionexpiry.*", "max_session_expiry"),
             listener(
                     "max(packet|message|payload)size|messagesizelimit",
                     "it belongs at 'local.max_packet_size', which also limits the listener"),
-            listener("path|maxconnections|keepalives?", NO_SUCH_SETTING),
+            listener("path|keepalives?", NO_SUCH_SETTING),
             new Hint(Rule.class, "password", "it is part of 'queues.listener.users'"),
             new Hint(Rule.class, "deny|permission", "remove it, and write allow = true or allow = false"),
             new Hint(
