@@ -70,14 +70,15 @@ public final class MosquittoImport {
     private static HoconSection local(MosquittoConfig config) {
         HoconSection local = new HoconSection("local");
         Optional<Section> listener = config.listeners().stream()
-                .filter(one -> one.header().number(0) > 0)
+                .filter(one -> one.header().number(0) > 0 && speaksMqtt(one))
                 .min(Comparator.comparing(MosquittoImport::needsProxy)
                         .thenComparing(MosquittoImport::usesTls)
                         .thenComparing(MosquittoImport::usesWebSocket));
         if (listener.isPresent()) {
             connectTo(listener.get(), local);
         } else if (!config.listeners().isEmpty()) {
-            local.comment("WARNING: Unix sockets are not supported. Add 'listener 1883 127.0.0.1' to mosquitto.conf.");
+            local.comment(
+                    "WARNING: Unix sockets and the HTTP API are not supported. Add 'listener 1883 127.0.0.1' to mosquitto.conf.");
         }
         config.global()
                 .last("acl_file")
@@ -179,6 +180,14 @@ public final class MosquittoImport {
                             .describe(
                                     "WARNING: uses TLS; local.server must match its certificate, and it may require a client certificate"));
         }
+    }
+
+    /** Since mosquitto 2.1, a listener can also serve its HTTP API. */
+    private static boolean speaksMqtt(Section listener) {
+        return listener.last("protocol")
+                        .map(option -> option.words().contains("mqtt"))
+                        .orElse(true)
+                || usesWebSocket(listener);
     }
 
     private static boolean needsProxy(Section listener) {

@@ -318,6 +318,8 @@ class MosquittoImportTest {
         "listener 1900;enable_proxy_protocol 2;listener 8883;certfile c, localhost:8883, uses TLS",
         "listener 1900;enable_proxy_protocol 2, localhost:1900, no PROXY header",
         "listener 1900;accept_protocol_versions 4, localhost:1900, without MQTT 5",
+        "listener 9883;protocol http_api;listener 1900;protocol mqtt, localhost:1900, requires authentication",
+        "listener 9883;protocol http_api, localhost:1883, the HTTP API",
         "listener 0 /run/m.sock, localhost:1883, Unix sockets"
     })
     void choosesAUsableListener(String listeners, String server, String warning) throws IOException {
