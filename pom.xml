@@ -32,12 +32,14 @@
     <project.build.outputTimestamp>2027-01-08T00:00:00Z</project.build.outputTimestamp>
     <start-class>dev.mqttdq.MqttDqApplication</start-class>
     <spring-cloud.version>2026.0.1</spring-cloud.version>
+    <!-- Spring Boot manages 3.1.9, which has published advisories. Remove this line once it has caught up. -->
+    <jackson-bom.version>3.1.10</jackson-bom.version>
     <paho.version>1.2.5</paho.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
     <picocli.version>4.7.7</picocli.version>
     <re2j.version>1.9</re2j.version>
-    <roaringbitmap.version>1.6.30</roaringbitmap.version>
+    <roaringbitmap.version>1.6.32</roaringbitmap.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.

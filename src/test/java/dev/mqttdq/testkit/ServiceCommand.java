@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
@@ -106,13 +107,14 @@ final class ServiceCommand {
             // The default build writes no SBOM. The embedded broker would bring its own logging.
             return file -> file.endsWith(".jar") && !file.startsWith("hivemq-community-edition");
         }
-        return JsonMapper.shared()
+        // Versions are ignored, because the list may be left from a build before an update.
+        Set<String> names = JsonMapper.shared()
                 .readTree(list)
                 .path("components")
                 .valueStream()
-                .map(library -> library.path("name").asString() + "-"
-                        + library.path("version").asString() + ".jar")
-                .collect(Collectors.toSet())::contains;
+                .map(library -> library.path("name").asString())
+                .collect(Collectors.toSet());
+        return file -> file.endsWith(".jar") && names.contains(file.replaceFirst("-\\d.*", ""));
     }
 
     /** Reuses the archive in {@code cache} until {@code source} changes. */
