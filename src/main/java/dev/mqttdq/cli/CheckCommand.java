@@ -53,6 +53,12 @@ final class CheckCommand implements Callable<Integer> {
             description = "Include Spring properties and environment variables, as the service does.")
     boolean withEnvironment;
 
+    @Option(
+            names = "--portable",
+            description =
+                    "Skip and list what only the target machine can know: unset variables, files and the heap size.")
+    boolean portable;
+
     @Option(names = "--json", description = "Print JSON.")
     boolean json;
 
@@ -69,20 +75,24 @@ final class CheckCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "Expected one file. Properties need --with-environment; see 'check --help'.");
         }
+        if (withEnvironment && portable) {
+            throw new CommandFailure(ExitCode.USAGE, "--portable ignores this machine, so omit --with-environment.");
+        }
+        ValidationReport report = portable ? ValidationReport.portable() : new ValidationReport();
         Configuration configuration;
         try {
             configuration = withEnvironment
                     ? DeploymentCheck.load(file, propertiesWithNode(), terminal.variables())
-                    : ConfigurationLoader.ofFile(file, node.name(), terminal.variables());
+                    : ConfigurationLoader.ofFile(file, node.name(), terminal.variables(), report);
         } catch (InvalidConfigurationException e) {
             if (json) {
-                return printJson(e.problems(), List.of(), List.of());
+                return printJson(e.problems(), List.of(), List.of(), report.skipped());
             }
             throw CommandFailure.invalid(file, e);
         }
         List<Notice> notices = new ArrayList<>(configuration.notices());
         Map<String, Object> tree = new ConfigFile(file).tree();
-        if (!withEnvironment) {
+        if (!withEnvironment && report.mayCheckMachine("the service's Spring properties and MQTT_DQ_ variables")) {
             EnvironmentNames names = new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree));
             Set<String> variables = System.getenv().keySet();
             // These variables may not be the service's.
@@ -97,12 +107,13 @@ final class CheckCommand implements Callable<Integer> {
         if (tree.isEmpty()) {
             notices.add(new Notice(Level.WARN, file + ConfigFile.IS_EMPTY));
         }
-        notices.addAll(CredentialFiles.check(configuration));
+        notices.addAll(CredentialFiles.check(configuration, report::mayCheckMachine));
         if (json) {
-            return printJson(List.of(), notices, configuration.notes());
+            return printJson(List.of(), notices, configuration.notes(), report.skipped());
         }
         report(notices, terminal);
         configuration.notes().forEach(note -> terminal.err().println("note: " + note));
+        report.skipped().forEach(subject -> terminal.err().println("skipped: " + subject));
         if (strict && !notices.isEmpty()) {
             throw new CommandFailure(ExitCode.INVALID, file + " has warnings, which --strict does not allow");
         }
@@ -117,12 +128,15 @@ final class CheckCommand implements Callable<Integer> {
     }
 
     /** The problems have the same fields as in the REST API. Returns the exit code. */
-    private int printJson(List<Problem> problems, List<Notice> warnings, List<String> notes) {
+    private int printJson(List<Problem> problems, List<Notice> warnings, List<String> notes, List<String> skipped) {
         boolean valid = problems.isEmpty() && (!strict || warnings.isEmpty());
         ObjectNode result = Json.object().put("file", file.toString()).put("valid", valid);
         result.putPOJO("problems", problems);
         result.putPOJO("warnings", warnings.stream().map(Notice::text).toList());
         result.putPOJO("notes", notes);
+        if (portable) {
+            result.putPOJO("skipped", skipped);
+        }
         terminal.printJson(result);
         return valid ? ExitCode.OK : ExitCode.INVALID;
     }

@@ -75,10 +75,10 @@ public final class LikelyMistakes {
             return;
         }
         String remedy = ". Write true to use TLS, or false to send everything in plain text";
-        if (broker.unresolvedVariable().isPresent()) {
-            findings.warn(key + " is required with " + sign + ", unless the variable for server holds a URL" + remedy);
-        } else {
+        if (broker.unresolvedVariable().isEmpty()) {
             findings.mistake(key, "is required with " + sign + remedy);
+        } else if (findings.mayCheckMachine(key + ": whether the variable for server holds a URL, which sets it")) {
+            findings.warn(key + " is required with " + sign + ", unless the variable for server holds a URL" + remedy);
         }
     }
 

@@ -198,10 +198,16 @@ public final class SettingsReader {
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;
             Object shown = isSecret ? null : variables.getOrDefault(key, String.valueOf(raw));
-            findings.refuse(
-                    key,
-                    shown,
-                    hints.refusedValue(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
+            // The reference to a variable that is not set is no valid value, but the target machine may set it.
+            boolean isUnset = variables.containsKey(key) && Objects.equals(value, raw);
+            if (!isUnset || mayCheckVariable(key)) {
+                findings.refuse(
+                        key,
+                        shown,
+                        hints.refusedValue(e, setting, Objects.requireNonNull(value), variables.containsKey(key)));
+            } else if (isOptional) {
+                return null;
+            }
         }
         if (setting.required() || isOptional) {
             return type.standIn();
@@ -252,6 +258,10 @@ public final class SettingsReader {
         return parsed;
     }
 
+    private boolean mayCheckVariable(String key) {
+        return findings.mayCheckMachine(key + ": the value of " + variables.get(key));
+    }
+
     private String resolved(String key, String text) {
         Optional<String> name = VariableReference.nameIn(text);
         if (name.isEmpty()) {
@@ -259,7 +269,7 @@ public final class SettingsReader {
         }
         variables.put(key, text);
         String value = (grants.grantsAccess(key) ? environmentOfGrants : environment).apply(name.get());
-        if (value == null) {
+        if (value == null && mayCheckVariable(key)) {
             findings.note(Level.ERROR, key + " names the environment variable " + name.get() + ", which is not set");
         }
         if (value == null) {

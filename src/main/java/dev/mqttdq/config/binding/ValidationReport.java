@@ -38,19 +38,43 @@ public final class ValidationReport {
     private final Set<String> refusedKeys = new HashSet<>();
     private final List<Notice> notices = new ArrayList<>();
 
+    private final Set<String> skipped = new LinkedHashSet<>();
+
     private final boolean toleratesMistakes;
+    private final boolean portable;
 
     public ValidationReport() {
-        this(false);
+        this(false, false);
     }
 
-    private ValidationReport(boolean toleratesMistakes) {
+    private ValidationReport(boolean toleratesMistakes, boolean portable) {
         this.toleratesMistakes = toleratesMistakes;
+        this.portable = portable;
+    }
+
+    /** A report for a configuration that will run on another machine; see {@link #mayCheckMachine}. */
+    public static ValidationReport portable() {
+        return new ValidationReport(false, true);
+    }
+
+    /**
+     * Whether to run a check whose result depends on the machine: on its variables, its files or its memory. A portable
+     * report lists the subject as {@link #skipped} instead.
+     */
+    public boolean mayCheckMachine(String subject) {
+        if (portable) {
+            skipped.add(DisplayKeys.shorten(subject));
+        }
+        return !portable;
+    }
+
+    public List<String> skipped() {
+        return List.copyOf(skipped);
     }
 
     /** A report for the last good configuration. It has run before, so a new rule must not stop the site. */
     public static ValidationReport toleratingMistakes() {
-        return new ValidationReport(true);
+        return new ValidationReport(true, false);
     }
 
     /** Refuses a value that could be used, but that cannot be what the user meant. */

@@ -148,6 +148,11 @@ public final class ConfigurationLoader {
      * @throws InvalidConfigurationException with all problems
      */
     public static Configuration ofFile(Path file, @Nullable String node, Function<String, @Nullable String> variables) {
+        return ofFile(file, node, variables, new ValidationReport());
+    }
+
+    public static Configuration ofFile(
+            Path file, @Nullable String node, Function<String, @Nullable String> variables, ValidationReport findings) {
         Map<String, Object> properties = new HashMap<>();
         properties.computeIfAbsent(
                 SpringSettings.PREFIX + ".node-name",
@@ -155,7 +160,7 @@ public final class ConfigurationLoader {
         properties.computeIfAbsent(SpringSettings.PREFIX + ".data-dir", key -> variables.apply("MQTT_DQ_DATA_DIR"));
         ConfigurableEnvironment environment = new AbstractEnvironment() {};
         environment.getPropertySources().addFirst(new MapPropertySource("site", properties));
-        return new ConfigurationLoader(environment, variables).load(new ConfigFile(file).tree());
+        return new ConfigurationLoader(environment, variables).load(new ConfigFile(file).tree(), findings);
     }
 
     /**

@@ -157,9 +157,10 @@ public final class CapacityRules {
                 DECLARED_QUEUE_BYTES,
                 MemoryBudget.requiredHeap(0, 0),
                 budget);
-        if (tooManyQueues.isPresent()) {
+        boolean knowsHeap = findings.mayCheckMachine("the heap size, for " + load);
+        if (knowsHeap && tooManyQueues.isPresent()) {
             findings.refuse("queues.declare", tooManyQueues.get());
-        } else if (required > budget.heapBytes()) {
+        } else if (knowsHeap && required > budget.heapBytes()) {
             findings.refuse(
                     "bridges",
                     load + " need a heap of at least " + ((required >> 20) + 1) + " MB, but it has "

@@ -354,7 +354,9 @@ public final class ConfigurationRules {
     private void checkReceiving(BrokerSettings broker) {
         checkPassword(broker, broker.protoVer(), "proto_ver");
         long maximum = MemoryBudget.OF_PROCESS.packetBytes();
-        if (broker.maxPacketSize() > maximum) {
+        boolean isChecked = broker.maxPacketSize() > 0
+                && findings.mayCheckMachine("the heap size, for " + broker.key() + ".max_packet_size");
+        if (isChecked && broker.maxPacketSize() > maximum) {
             findings.refuse(
                     broker.key() + ".max_packet_size",
                     ByteSize.format(broker.maxPacketSize()),

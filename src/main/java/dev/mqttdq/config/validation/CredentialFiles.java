@@ -30,6 +30,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -45,6 +46,7 @@ public final class CredentialFiles {
     private static final String PASSWORD_FILE = Listener.KEY + ".password_file";
 
     private final Configuration configuration;
+    private final Predicate<String> mayRead;
     private final List<Notice> notices = new ArrayList<>();
     private final List<Problem> unusable = new ArrayList<>();
 
@@ -53,11 +55,21 @@ public final class CredentialFiles {
     }
 
     private CredentialFiles(Configuration configuration) {
+        this(configuration, any -> true);
+    }
+
+    private CredentialFiles(Configuration configuration, Predicate<String> mayRead) {
         this.configuration = configuration;
+        this.mayRead = mayRead;
     }
 
     public static List<Notice> check(Configuration configuration) {
-        CredentialFiles files = new CredentialFiles(configuration);
+        return check(configuration, any -> true);
+    }
+
+    /** @param mayRead receives the description of each file, which is skipped if the result is false */
+    public static List<Notice> check(Configuration configuration, Predicate<String> mayRead) {
+        CredentialFiles files = new CredentialFiles(configuration, mayRead);
         configuration.brokers().forEach(files::checkBroker);
         files.checkListener(configuration.queues().listener().ssl());
         files.loadPasswordFile().ifPresent(files::checkPasswordFile);
@@ -196,10 +208,13 @@ public final class CredentialFiles {
             cannotUse(key, "must be the name of a file, not its content; save the text to a file");
             return Optional.empty();
         }
+        String shown = configuration.shown(key, file.toString());
+        if (!mayRead.test(key + ": the content of " + shown)) {
+            return Optional.empty();
+        }
         try {
             return Optional.of(loader.load(file));
         } catch (IOException | GeneralSecurityException | IllegalStateException | IllegalArgumentException e) {
-            String shown = configuration.shown(key, file.toString());
             cannotUse(key, "cannot use " + (file + ": " + cause(e)).replace(file.toString(), shown));
             return Optional.empty();
         }
