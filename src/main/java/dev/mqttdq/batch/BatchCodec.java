@@ -67,16 +67,8 @@ public final class BatchCodec {
                     DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
-    /**
-     * @param messages in the order of the header's positions
-     * @param previewed the unpacked messages of the header's previews; ignored when encoding
-     */
-    public record Batch(BatchHeader header, List<ApplicationMessage> messages, List<ApplicationMessage> previewed) {
-
-        public Batch(BatchHeader header, List<ApplicationMessage> messages) {
-            this(header, messages, List.of());
-        }
-    }
+    /** @param messages in the order of the header's positions */
+    public record Batch(BatchHeader header, List<ApplicationMessage> messages) {}
 
     private record Version(
             @JsonProperty("mqtt_dq_batch") @Nullable Integer version) {}
@@ -118,22 +110,22 @@ public final class BatchCodec {
             List<ApplicationMessage> messages = new ArrayList<>();
             long maxWeight = maxUnpackedBytes + MEMORY_OVERHEAD;
             long weight = 0;
-            List<ApplicationMessage> previewed = new ArrayList<>();
-            for (Preview preview : header.previews()) {
-                weight += addWithin(
-                        maxWeight, weight, preview.message().toMessage(topicPrefix, arrivedAtMillis), previewed);
-            }
             for (byte[] next = lines.next(in); next != null; next = lines.next(in)) {
                 if (messages.size() == expected) {
                     throw new Fault("it has more messages than the " + expected + " in its header");
                 }
                 ApplicationMessage message = read(next, MessageLine.class).toMessage(topicPrefix, arrivedAtMillis);
-                weight += addWithin(maxWeight, weight, message, messages);
+                weight += message.weight();
+                if (weight > maxWeight) {
+                    throw new Fault("its messages need more than " + maxWeight
+                            + " bytes of memory; shorten the batch topic, or raise the source's max_packet_size");
+                }
+                messages.add(message);
             }
             if (messages.size() < expected) {
                 throw new Fault("it has " + messages.size() + " of the " + expected + " messages in its header");
             }
-            return new Batch(header, messages, previewed);
+            return new Batch(header, messages);
         } catch (IOException e) {
             String cause = Objects.requireNonNullElse(e.getMessage(), "it is truncated");
             throw new InvalidBatchException("it is not intact gzip data: " + cause, null, lines.total, e);
@@ -143,17 +135,6 @@ public final class BatchCodec {
         } catch (Fault e) {
             throw new InvalidBatchException(String.valueOf(e.getMessage()), header, lines.total, e);
         }
-    }
-
-    /** Returns the weight of the message. */
-    private static int addWithin(long maxWeight, long weight, ApplicationMessage message, List<ApplicationMessage> to)
-            throws Fault {
-        if (weight + message.weight() > maxWeight) {
-            throw new Fault("its messages need more than " + maxWeight
-                    + " bytes of memory; shorten the batch topic, or raise the source's max_packet_size");
-        }
-        to.add(message);
-        return message.weight();
     }
 
     private static BatchHeader header(byte @Nullable [] line) throws Fault {

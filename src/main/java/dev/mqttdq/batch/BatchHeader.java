@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param number identifies the batch in a gap report; the sender counts up from 1 at each start
  * @param receipts whether the sender waits for a {@link Receipt}
  * @param multipleReceivers whether the sender has lately had receipts from more than one receiver
- * @param streams the messages follow in this order; empty in a batch that only tests the connection, or has previews
+ * @param streams the messages follow in this order; empty in a batch that only tests the connection
  */
-@JsonPropertyOrder({"mqtt_dq_batch", "number", "receipts", "multiple_receivers", "streams", "previews"})
+@JsonPropertyOrder({"mqtt_dq_batch", "number", "receipts", "multiple_receivers", "streams"})
 public record BatchHeader(
         @JsonProperty("mqtt_dq_batch") int version,
         long number,
@@ -29,8 +29,7 @@ public record BatchHeader(
         @JsonProperty("multiple_receivers") @JsonInclude(JsonInclude.Include.NON_DEFAULT)
         boolean multipleReceivers,
 
-        List<Section> streams,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Preview> previews) {
+        List<Section> streams) {
 
     public static final int VERSION = 1;
 
@@ -42,7 +41,6 @@ public record BatchHeader(
     private static final Pattern STREAM_ID = Pattern.compile("[A-Za-z0-9_-]{1,32}");
 
     public BatchHeader {
-        previews = List.copyOf(Objects.requireNonNullElse(previews, List.of()));
         streams = List.copyOf(Objects.requireNonNull(streams, "streams is missing"));
         if (streams.size() > MAX_STREAMS
                 || streams.stream().map(Section::id).distinct().count() < streams.size()) {
@@ -54,13 +52,7 @@ public record BatchHeader(
     }
 
     public BatchHeader(long number, boolean receipts, List<Section> streams) {
-        this(VERSION, number, receipts, false, streams, List.of());
-    }
-
-    static void requireStreamId(@Nullable String id) {
-        if (id == null || !STREAM_ID.matcher(id).matches()) {
-            throw new IllegalArgumentException("a stream ID must match " + STREAM_ID);
-        }
+        this(VERSION, number, receipts, false, streams);
     }
 
     /** A random ID, which no earlier stream of the same sender has had. */
@@ -81,7 +73,9 @@ public record BatchHeader(
     public record Section(String id, @Nullable Long after, List<PositionRange> positions) {
 
         public Section {
-            requireStreamId(id);
+            if (id == null || !STREAM_ID.matcher(id).matches()) {
+                throw new IllegalArgumentException("a stream ID must match " + STREAM_ID);
+            }
             positions = List.copyOf(Objects.requireNonNull(positions, "positions is missing"));
             if (positions.isEmpty() || (after != null && after < 0)) {
                 throw new IllegalArgumentException("stream " + id + " has no positions, or a negative one");

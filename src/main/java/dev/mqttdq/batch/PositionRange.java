@@ -9,7 +9,7 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 public record PositionRange(long first, long last) {
 
     /** The largest integer that every JSON parser reads exactly. */
-    static final long MAX = (1L << 53) - 1;
+    private static final long MAX = (1L << 53) - 1;
 
     public PositionRange {
         if (first < 0 || last < first || last > MAX) {

@@ -56,15 +56,6 @@ public final class PositionSet {
         }
     }
 
-    public int rangeCount() {
-        return byFirst.size();
-    }
-
-    /** Whether the set has this position or a higher one. */
-    public boolean reaches(long position) {
-        return !byFirst.isEmpty() && byFirst.lastEntry().getValue().last() >= position;
-    }
-
     /** Returns the ranges in ascending order. */
     public List<PositionRange> ranges() {
         return List.copyOf(byFirst.values());

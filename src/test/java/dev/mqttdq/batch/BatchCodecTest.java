@@ -306,24 +306,23 @@ class BatchCodecTest {
                 .containsExactly("devices/7/temp", "devices/7/raw");
         assertThat(BatchCodec.encode(batch)).isEqualTo(gzip(examples.get(0)));
         assertThat(new String(
-                        Receipt.decode(examples.get(2).getBytes(StandardCharsets.UTF_8))
+                        Receipt.decode(examples.get(1).getBytes(StandardCharsets.UTF_8))
                                 .encode(),
                         StandardCharsets.UTF_8))
-                .isEqualTo(examples.get(2).strip());
+                .isEqualTo(examples.get(1).strip());
     }
 
     @Test
-    void theDocumentedPreviewIsUnpackedAndWrittenAlike() throws InvalidBatchException {
-        String example = ManualPage.read(Path.of("docs/reference/batch-format.md"))
-                .blocks("jsonl")
-                .get(1);
+    void thePreviewsOfRelease016AreIgnored() throws InvalidBatchException {
+        String header = """
+                {"mqtt_dq_batch":1,"number":12,"receipts":false,"streams":[],"previews":[{"at":{"id":"kq3Zx0_b","position":9120},\
+                "message":{"time":"2026-01-05T18:00:00Z","qos":1,"retain":false,"encoding":"text","topic":"alarm","payload":"hot"}}]}
+                """;
 
-        BatchCodec.Batch batch = BatchCodec.decode(gzip(example), "site/", 0, LIMIT);
+        BatchCodec.Batch batch = BatchCodec.decode(gzip(header), "site/", 0, LIMIT);
 
+        assertThat(batch.header().number()).isEqualTo(12);
         assertThat(batch.messages()).isEmpty();
-        assertThat(batch.previewed()).extracting(ApplicationMessage::topic).containsExactly("site/devices/7/alarm");
-        assertThat(batch.header().previews().get(0).after()).isEqualTo(new Preview.Place("kq3Zx0_b", 7005));
-        assertThat(BatchCodec.encode(batch)).isEqualTo(gzip(example));
     }
 
     @Test

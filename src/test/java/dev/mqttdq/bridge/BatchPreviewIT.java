@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.message.OrderKey;
@@ -18,13 +19,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An alarm overtakes the backlog of a batched link. A receiver from before previews gets it once, with the history. */
+/** A sender of 0.16.0 sends an alarm twice: early as a preview, and then at its position. */
 @RequiresPrograms("mosquitto")
 @Tag("system")
 @Tag("upgrades")
 class BatchPreviewIT {
 
-    private static final String WITHOUT_PREVIEWS = "33cf3d2f";
+    private static final String WITH_PREVIEWS = "a3a22b82";
     private static final int READINGS = 1_500;
     private static final String RECEIVER = """
             local.server = "%s"
@@ -36,20 +37,18 @@ class BatchPreviewIT {
             """;
 
     @Test
-    void theCurrentReceiverGetsTheAlarmFirstAndAnEarlierOneLosesNothing(@TempDir Path directory) {
+    void aReceiverIgnoresPreviewsAndKeepsThoseFromBeforeItsUpgrade(@TempDir Path directory) {
         try (Mosquitto local = Mosquitto.started();
                 Mosquitto cloud = Mosquitto.started();
                 TcpProxy link = TcpProxy.to(cloud);
                 Subscriber current = Subscriber.to(local, "current/#");
-                Subscriber earlier = Subscriber.to(local, "earlier/#");
+                Subscriber upgraded = Subscriber.to(local, "upgraded/#");
                 ServiceProcess hub = ServiceProcess.builder("previews-hub", directory.resolve("hub"))
+                        .packaged()
                         .config(RECEIVER.formatted(local.address(), cloud.address(), "current", true))
                         .start();
-                ServiceProcess oldHub = ServiceProcess.builder("previews-old-hub", directory.resolve("old-hub"))
-                        .release(WITHOUT_PREVIEWS)
-                        .config(RECEIVER.formatted(local.address(), cloud.address(), "earlier", false))
-                        .start();
                 ServiceProcess site = ServiceProcess.builder("previews-site", directory.resolve("site"))
+                        .release(WITH_PREVIEWS)
                         .config("""
                                 local.server = "%s"
                                 remotes.cloud { server = "%s", max_reconnect_delay_s = 1 }
@@ -59,23 +58,32 @@ class BatchPreviewIT {
                                 }
                                 """.formatted(local.address(), link.address()))
                         .start()) {
-            hub.awaitReady().status().awaitOk("sites");
-            oldHub.awaitReady().status().awaitOk("sites");
-            site.awaitReady().status().awaitOk("up");
-            link.refuse();
-            Publisher.publishAll(local, READINGS, 1, "d/reading");
-            Publisher.publishAll(local, 1, 1, alarmOnThePartitionOf("d/reading"));
-            site.status().await("up", stats -> stats.enqueue() == READINGS + 1);
+            ServiceProcess.Builder oldHub = ServiceProcess.builder("previews-old-hub", directory.resolve("old-hub"))
+                    .config(RECEIVER.formatted(local.address(), cloud.address(), "upgraded", false));
+            try (ServiceProcess before = oldHub.release(WITH_PREVIEWS).start()) {
+                before.awaitReady().status().awaitOk("sites");
+                hub.awaitReady().status().awaitOk("sites");
+                site.awaitReady().status().awaitOk("up");
+                link.refuse();
+                Publisher.publishAll(local, READINGS, 1, "d/reading");
+                Publisher.publishAll(local, 1, 1, alarmOnThePartitionOf("d/reading"));
+                site.status().await("up", stats -> stats.enqueue() == READINGS + 1);
+                link.accept();
+                await().until(() -> placeOfAlarm(upgraded.log()) >= 0);
+                before.terminate();
+            }
+            assertThat(upgraded.log().size()).isLessThan(READINGS);
 
-            link.accept();
+            try (ServiceProcess after = oldHub.packaged().start().awaitReady()) {
+                site.status().await("up", stats -> stats.publish() > READINGS / 2);
 
-            site.status().await("up", stats -> stats.publish() > READINGS / 2);
-            assertThat(placeOfAlarm(current.awaitDistinct(READINGS + 1))).isLessThan(READINGS / 2);
-            assertThat(placeOfAlarm(earlier.awaitDistinct(READINGS + 1))).isEqualTo(READINGS);
-            for (ServiceProcess receiver : List.of(hub, oldHub)) {
-                assertThat(receiver.status().awaitClosed("sites"))
-                        .returns(READINGS + 1L, stats -> stats.enqueue())
-                        .returns(0L, stats -> stats.drop());
+                assertThat(placeOfAlarm(current.awaitDistinct(READINGS + 1))).isEqualTo(READINGS);
+                upgraded.awaitDistinct(READINGS + 1);
+                site.status().awaitClosed("up");
+                assertThat(after.status().awaitClosed("sites").drop()).isZero();
+                assertThat(upgraded.log().arrivals())
+                        .filteredOn(arrival -> arrival.topic().contains("alarm"))
+                        .hasSize(1);
             }
         }
     }

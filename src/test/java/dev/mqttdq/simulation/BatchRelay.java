@@ -52,24 +52,12 @@ final class BatchRelay {
         }
         try {
             BatchCodec.Batch batch = BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES);
-            // A preview's payload prints its identity hash code, which differs between runs.
-            broker.trace.accept(batch.header().toString().replaceAll("\\[B@\\w+", "..."));
-            batch.previewed().forEach(ledger::previewed);
+            broker.trace.accept(batch.header().toString());
             return new Message(
                     topic,
                     qos,
                     payload,
                     batch.messages().stream().map(ledger::ofBatch).toList());
-        } catch (InvalidBatchException e) {
-            throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
-        }
-    }
-
-    static boolean hasPreviews(byte[] payload) {
-        try {
-            return !BatchCodec.decode(payload, "", 0, BatchCodec.MIN_UNPACKED_BYTES)
-                    .previewed()
-                    .isEmpty();
         } catch (InvalidBatchException e) {
             throw new AssertionError("an invalid batch was published: " + e.getMessage(), e);
         }

@@ -352,11 +352,6 @@ final class Ledger {
         return ordering.isOvertaken(message) || ordering.isExempt(message);
     }
 
-    void previewed(ApplicationMessage preview) {
-        trace.add("a preview of " + ofBatch(preview));
-        reach.occurred(Event.PREVIEW);
-    }
-
     /** Later batches may pass this one, unless receipts keep the order. */
     void batchReordered(Message batch) {
         if (!routes.apply(batch.route).receipts()) {

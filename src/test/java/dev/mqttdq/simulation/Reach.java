@@ -55,7 +55,6 @@ final class Reach {
         STAMPED_OBJECT,
         NO_SUBSCRIBER,
         LIVE_FIRST,
-        PREVIEW,
         GIVEN_UP,
         FAILED_APPEND,
         COMPLETE_REPLAY,

@@ -169,8 +169,7 @@ public final class ConfigurationRules {
             findings.refuse(key, "cannot be true with topic_interval_ms, which thins messages in the order of arrival");
         } else if (bridge.batch().isEnabled()) {
             findings.refuse(
-                    key,
-                    "cannot be true with batch.topic, because a batch that overtakes the backlog has to be sent twice");
+                    key, "cannot be true with batch.topic, because the receiver needs the batches in their order");
         }
     }
 

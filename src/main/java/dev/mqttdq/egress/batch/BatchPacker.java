@@ -45,7 +45,6 @@ final class BatchPacker {
     private static final long READ_WAIT = Duration.ofMillis(250).toNanos();
 
     /**
-     * @param sections empty in a batch of {@link Previews}
      * @param bytesBefore the size of its messages as separate packets
      * @param expires whether any of its messages has a Message Expiry Interval
      */
@@ -241,7 +240,9 @@ final class BatchPacker {
     @Nullable
     Packed next(long maxBytes, long maxPayload, @Nullable StreamCursor only) {
         number++;
-        int maxMessages = maxMessages();
+        // The receiver holds the batch topic once for each message, with up to two bytes per character.
+        int topicLength = Objects.requireNonNull(settings.get().batch().topic()).length();
+        int maxMessages = (int) (MAX_WEIGHT / (2L * (topicLength + 1)));
         List<StreamCursor> from = only == null
                 ? cursors().stream().filter(cursor -> !cursor.mustSendAlone()).toList()
                 : List.of(only);
@@ -271,12 +272,6 @@ final class BatchPacker {
                 return packed;
             }
         }
-    }
-
-    /** The receiver holds the batch topic once for each message, with up to two bytes per character. */
-    int maxMessages() {
-        int topicLength = Objects.requireNonNull(settings.get().batch().topic()).length();
-        return (int) (MAX_WEIGHT / (2L * (topicLength + 1)));
     }
 
     /** A small batch compresses worse than a full one, so it may only lower the estimate. */
@@ -345,7 +340,7 @@ final class BatchPacker {
         }
     }
 
-    Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
+    private Outgoing outgoing(StreamCursor cursor, StoredMessage stored, long nowMillis) {
         if (context.sending().excluded().test(stored.message().topic())) {
             return Outgoing.excluded();
         }
@@ -374,16 +369,6 @@ final class BatchPacker {
         return message.expiringWithin((leftMillis + 999) / 1000, nowMillis);
     }
 
-    ApplicationMessage asPacked(StoredMessage stored, OutboundPublish publish) {
-        return new ApplicationMessage(
-                publish.topic(),
-                publish.payload(),
-                publish.qos(),
-                publish.retain(),
-                context.arrivalMillis(stored),
-                publish.properties());
-    }
-
     private Packed pack(List<Share> shares) {
         List<StreamCursor.Section> sections = new ArrayList<>();
         List<ApplicationMessage> messages = new ArrayList<>();
@@ -392,7 +377,14 @@ final class BatchPacker {
             sections.add(share.cursor.section(share.stored));
             for (int i = 0; i < share.stored.size(); i++) {
                 OutboundPublish publish = share.mapped.get(i);
-                messages.add(asPacked(share.stored.get(i), publish));
+                long arrival = context.arrivalMillis(share.stored.get(i));
+                messages.add(new ApplicationMessage(
+                        publish.topic(),
+                        publish.payload(),
+                        publish.qos(),
+                        publish.retain(),
+                        arrival,
+                        publish.properties()));
                 bytesBefore += publish.packetSize();
             }
         }
@@ -401,8 +393,7 @@ final class BatchPacker {
                 number,
                 settings.get().batch().receipts(),
                 conflicts.isRecent(context.runtime().loop().nanoTime()),
-                sections.stream().map(section -> section.header()).toList(),
-                List.of());
+                sections.stream().map(section -> section.header()).toList());
         boolean expires =
                 messages.stream().anyMatch(message -> message.properties().messageExpiry() != null);
         byte[] payload = BatchCodec.encode(new BatchCodec.Batch(header, messages));

@@ -11,7 +11,6 @@ import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
-import dev.mqttdq.egress.send.BacklogWatch;
 import dev.mqttdq.egress.send.ConnectorState;
 import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.message.MessageProperties;
@@ -56,8 +55,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private final BatchRefusals refusals = new BatchRefusals(hangUps);
     private final ReceiverConflicts conflicts = new ReceiverConflicts();
     private final BatchSizeSearch sizes;
-    private final BacklogWatch backlogs;
-    private final Previews previews;
     private final @Nullable ReceiptWatch receipts;
 
     /** The sent batches, oldest first. A requeued batch is removed even if it is still in flight. */
@@ -86,8 +83,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
         super(parts, settings);
         topic = Objects.requireNonNull(settings.batch().topic());
         packer = new BatchPacker(context, feeds, outcomes(), () -> this.settings, conflicts);
-        backlogs = new BacklogWatch(parts, feed -> false);
-        previews = new Previews(parts, packer, backlogs);
         sizes = new BatchSizeSearch(settings.ackTimeout());
         receipts = settings.batch().receipts()
                 ? new ReceiptWatch(
@@ -99,25 +94,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
                         this::receiptArrived)
                 : null;
         resumeAt = now();
-    }
-
-    @Override
-    protected void watchBacklog(boolean sending) {
-        backlogs.check(settings, sending, now());
-        if (sending && isUntroubled()) {
-            previews.read();
-        } else {
-            previews.discardUnsent();
-        }
-    }
-
-    /** A further packet would confuse the search for the cause of a failure. */
-    private boolean isUntroubled() {
-        boolean isRefused = refusals.isActive() || !refusals.parked().isEmpty();
-        boolean lacksReceipts = receipts != null
-                && (receipts.isProbing() || unconfirmed().findAny().isPresent());
-        boolean isBackingOff = now() - resumeAt < 0 || maxBytesAfterFull != Long.MAX_VALUE;
-        return !isRefused && !lacksReceipts && !isBackingOff;
     }
 
     @Override
@@ -134,9 +110,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
             if (due != null) {
                 refusals.retry(due);
             }
-        }
-        if (previews.isReady()) {
-            sendPreviews(connection);
         }
         for (int sent = 0; sent < MAX_BATCHES_PER_ITERATION; sent++) {
             packer.collect(refusals::isParked);
@@ -164,33 +137,21 @@ public final class BatchSender extends Sender<BatchDelivery> {
         }
         long maxPayload = maxPayload();
         long maxBytes = only == null ? Math.min(maxBytes(), maxPayload) : 1;
-        send(connection, packer.next(maxBytes, maxPayload, only));
-        return true;
-    }
-
-    private void sendPreviews(PublishingConnection connection) {
-        if (flow.hasRoom(now()) && flow.acquire(now())) {
-            send(connection, previews.pack(Math.min(maxBytes(), maxPayload())));
-        }
-    }
-
-    /** @param batch null returns the permit of the flow control */
-    private void send(PublishingConnection connection, BatchPacker.@Nullable Packed batch) {
-        if (batch == null) {
-            flow.returnPermit();
-            return;
-        }
-        OutboundPublish publish = new OutboundPublish(
-                topic, batch.payload(), Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()), false, propertiesOf(batch));
-        BatchDelivery delivery = new BatchDelivery(this, batch, publish, refusals.attempt(batch));
-        inflight.add(delivery);
-        if (batch.messages() > 0) {
+        BatchPacker.Packed batch = packer.next(maxBytes, maxPayload, only);
+        if (batch != null) {
+            OutboundPublish publish = new OutboundPublish(
+                    topic, batch.payload(), Qos.AT_LEAST_ONCE.atMost(limits.maximumQos()), false, propertiesOf(batch));
+            BatchDelivery delivery = new BatchDelivery(this, batch, publish, refusals.attempt(batch));
+            inflight.add(delivery);
             unsettled.add(delivery);
+            context.sending()
+                    .batches()
+                    .accept(BatchStats.ofSent(batch.messages(), batch.bytesBefore(), publish.packetSize()));
+            transmit(connection, refusals.isActive(), List.of(delivery));
+        } else {
+            flow.returnPermit();
         }
-        context.sending()
-                .batches()
-                .accept(BatchStats.ofSent(batch.messages(), batch.bytesBefore(), publish.packetSize()));
-        transmit(connection, refusals.isActive(), List.of(delivery));
+        return true;
     }
 
     /** @param only the partition whose message travels alone, without waiting for others; null for none */
@@ -252,10 +213,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
     }
 
     void accepted(BatchDelivery delivery) {
-        if (delivery.batch().messages() > 0) {
-            refusals.accepted(delivery.batch(), now());
-            settleInOrder();
-        }
+        refusals.accepted(delivery.batch(), now());
+        settleInOrder();
     }
 
     private void settleInOrder() {
@@ -273,7 +232,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
                 outcomes().countNoSubscribers(delivery.batch().messages());
             }
             refusals.delivered(delivery.batch());
-            previews.historySettled(delivery.batch().number());
             sizes.confirmed(delivery.batch().payload().length, now());
 
             grow(delivery.batch().payload().length);
@@ -379,7 +337,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
     @Override
     public void reconfigure(BridgeSettings next) {
         super.reconfigure(next);
-        previews.discardUnsent();
         if (rejection != null) {
             rejection = null;
             resumeAt = now();
@@ -400,7 +357,6 @@ public final class BatchSender extends Sender<BatchDelivery> {
         unsettled.clear();
         rewoundAt = packer.number();
         packer.cursors().forEach(StreamCursor::rewind);
-        previews.rewind();
     }
 
     private void receiptArrived(Receipt receipt) {

@@ -161,11 +161,6 @@ final class StreamCursor {
         return stream;
     }
 
-    /** Whether a batch has carried this offset or a later one, and is not due to be resent. */
-    boolean hasSent(long offset) {
-        return lastSent != null && offset <= lastSent;
-    }
-
     long highestSent() {
         return highestSent;
     }

@@ -106,10 +106,6 @@ public final class PositionStore {
         return positions.stream(topic, id, runtime.messageClock().millis());
     }
 
-    int roomForPreviews() {
-        return positions.roomForPreviews();
-    }
-
     /**
      * Adds the positions of the messages that were stored after the document. Fails while a partition cannot be read.
      * Its hold then stays, or it would deliver those messages and lose their keys as soon as it recovers. The others do
@@ -160,7 +156,7 @@ public final class PositionStore {
         if (key.matches()) {
             String topic = stored.message().topic().substring(0, Integer.parseInt(key.group(1)));
             StreamPositions.Stream stream = stream(topic, key.group(2));
-            stream.addAlone(Long.parseLong(key.group(3)));
+            stream.recovered(Long.parseLong(key.group(3)));
             if (key.group(4) != null) {
                 stream.settleBelow(Long.parseLong(key.group(4)));
             }

@@ -30,12 +30,6 @@ final class StreamPositions {
     static final int MAX_TOPIC_CHARS = 2 << 20;
 
     private static final int MAX_RANGES = 16;
-
-    /** Each commit saves the previewed positions of its streams again, until the history has reached them. */
-    private static final int MAX_PREVIEWED_PER_STREAM = 512;
-
-    private static final int MAX_PREVIEWED = 50_000;
-
     private static final long MAX_IDLE_MILLIS = Duration.ofDays(30).toMillis();
     private static final long MAX_GAP_MILLIS = Duration.ofMinutes(1).toMillis();
 
@@ -48,7 +42,7 @@ final class StreamPositions {
         /** Covered by sections that were stored whole. Only these continue the stream and are confirmed. */
         private PositionSet complete = new PositionSet();
 
-        /** Stored without their section: from a preview, or found on disk after a crash. */
+        /** Stored without the rest of their section: found on disk after a crash, or previewed to release 0.16.0. */
         private PositionSet partial = new PositionSet();
 
         private long seenAtMillis;
@@ -129,13 +123,7 @@ final class StreamPositions {
             return stored;
         }
 
-        /** Behind later messages of the stream, a preview could replace a newer value. */
-        boolean acceptsPreview(long position) {
-            boolean isNew = !partial.contains(position) && !complete.reaches(position) && !isSuperseded(position);
-            return isNew && partial.rangeCount() < MAX_PREVIEWED_PER_STREAM;
-        }
-
-        void addAlone(long position) {
+        void recovered(long position) {
             if (!complete.contains(position)) {
                 partial.add(position);
             }
@@ -170,15 +158,6 @@ final class StreamPositions {
         stream.successors = 0;
         changed.add(stream);
         return stream;
-    }
-
-    /** The number of further previews that all streams together may remember. */
-    int roomForPreviews() {
-        return MAX_PREVIEWED
-                - byTopic.values().stream()
-                        .flatMap(ofTopic -> ofTopic.values().stream())
-                        .mapToInt(stream -> stream.partial.rangeCount())
-                        .sum();
     }
 
     private static Stream first(Map<String, Stream> ofTopic) {

@@ -6,7 +6,6 @@ import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.batch.BatchWait;
 import dev.mqttdq.batch.InvalidBatchException;
 import dev.mqttdq.batch.PositionRange;
-import dev.mqttdq.batch.Preview;
 import dev.mqttdq.batch.Receipt;
 import dev.mqttdq.ingress.Echoes;
 import dev.mqttdq.ingress.EnqueueCounter;
@@ -46,7 +45,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -285,35 +283,11 @@ public final class Unbatcher {
                 refuse(received, null, "unpacking failed with " + e.getClass().getSimpleName());
                 return;
             }
-            messages += batch.messages().size() + batch.previewed().size();
-            weight += Stream.concat(batch.messages().stream(), batch.previewed().stream())
+            messages += batch.messages().size();
+            weight += batch.messages().stream()
                     .mapToLong(ApplicationMessage::weight)
                     .sum();
             add(received, batch);
-            if (!batch.previewed().isEmpty() && !received.resent) {
-                addPreviews(received, batch);
-            }
-        }
-
-        /** Leaves out every preview that is in doubt, because its message follows with the history. */
-        private void addPreviews(Received received, BatchCodec.Batch batch) {
-            String topic = received.batch.topic();
-            long waited =
-                    BatchWait.secondsOf(received.batch, runtime.messageClock().millis());
-            int count = Math.min(batch.previewed().size(), positions.roomForPreviews());
-            for (int i = 0; i < count; i++) {
-                Preview.Place at = batch.header().previews().get(i).at();
-                Preview.Place after = batch.header().previews().get(i).after();
-                boolean inOrder =
-                        after == null || positions.stream(topic, after.id()).isStored(after.position());
-                StreamPositions.Stream stream = positions.stream(topic, at.id());
-                if (inOrder && stream.acceptsPreview(at.position())) {
-                    String key = PositionStore.recordKey(topic, at.id(), at.position(), 0);
-                    if (store(received, batch.previewed().get(i).afterWaiting(waited), key, true)) {
-                        stream.addAlone(at.position());
-                    }
-                }
-            }
         }
 
         /** @param header null if it is unknown or unreliable, in which case the sender learns nothing */
@@ -427,27 +401,18 @@ public final class Unbatcher {
                 ApplicationMessage message = unpacked.get(i).afterWaiting(waited);
                 String key = PositionStore.recordKey(
                         topic, section.id(), at[i], superseding.contains(stream) ? stream.settledBelow() : 0);
-                if (!store(received, message, key, senderKeeps)) {
+                int partition = OrderKey.partition(message.topic(), appends.size());
+                long bytes = RecordSize.HEADER_BYTES + RecordSize.bound(message, key);
+                if (senderKeeps && !space.fits(topic, partition, bytes)) {
                     return i;
+                }
+                if (accepts(topic, message)) {
+                    space.add(topic, partition, bytes);
+                    writes.incrementAndGet();
+                    appends.get(partition).add(new Append(message, key, listener(message, received.atNanos)));
                 }
             }
             return at.length;
-        }
-
-        /** Appends or skips the message. Returns false if it is left to a sender that keeps it, for lack of space. */
-        private boolean store(Received received, ApplicationMessage message, String key, boolean senderKeeps) {
-            String topic = received.batch.topic();
-            int partition = OrderKey.partition(message.topic(), appends.size());
-            long bytes = RecordSize.HEADER_BYTES + RecordSize.bound(message, key);
-            if (senderKeeps && !space.fits(topic, partition, bytes)) {
-                return false;
-            }
-            if (accepts(topic, message)) {
-                space.add(topic, partition, bytes);
-                writes.incrementAndGet();
-                appends.get(partition).add(new Append(message, key, listener(message, received.atNanos)));
-            }
-            return true;
         }
 
         private boolean accepts(String batchTopic, ApplicationMessage message) {

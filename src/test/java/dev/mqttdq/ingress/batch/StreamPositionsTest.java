@@ -21,7 +21,7 @@ class StreamPositionsTest {
     @Test
     void aRecoveredMessageIsADuplicateButContinuesNothing() {
         StreamPositions.Stream stream = positions.stream("t", "s", 0);
-        stream.addAlone(9);
+        stream.recovered(9);
 
         assertThat(stream.isStored(9)).isTrue();
         assertThat(stream.isStored(8)).isFalse();
