@@ -5,12 +5,21 @@ import java.time.Duration;
 /**
  * Multiplies the {@link DrainPace} on a link that is seldom up. A link that is up for a tenth of the time must carry
  * ten times the input. A <em>cycle</em> lasts from the start of a paced drain to a later connect. The factor doubles if
- * a connection has ended during that drain, and less than twice the cycle's input was sent. Thread-safe.
+ * a connection has ended during that drain, and the backlog has hardly shrunk in that cycle. Thread-safe.
  */
 public final class PaceFactor {
 
-    /** Keeps a flapping link from doubling the factor with each cut. */
-    private static final long MIN_CYCLE_NANOS = Duration.ofMinutes(1).toNanos();
+    /**
+     * A few cuts in a drain must not raise the pace. A delay can be made up for later, but the messages that a flood
+     * costs a slow subscriber are lost.
+     */
+    private static final long MIN_CYCLE_NANOS = Duration.ofMinutes(15).toNanos();
+
+    /** A healthy drain sends this many times its input. */
+    private static final double HEALTHY = 2;
+
+    /** The factor first doubles only below this, so that a brief cut in a healthy drain changes nothing. */
+    private static final double TOO_SLOW = 1.25;
 
     private static final int MAX_FACTOR = 1 << 16;
 
@@ -106,7 +115,9 @@ public final class PaceFactor {
 
     /** Runs during the outage instead of at the next connect, because a vehicle may be switched off before that. */
     private void doubleIfTooSlow() {
-        if (!doubledInCycle && sentInCycle < 2 * receivedInCycle && state.factor < MAX_FACTOR) {
+        // Once the link is known to be seldom up, a backlog that barely shrinks would last for many hours.
+        boolean isTooSlow = sentInCycle < (state.factor == 1 ? TOO_SLOW : HEALTHY) * receivedInCycle;
+        if (isTooSlow && !doubledInCycle && state.factor < MAX_FACTOR) {
             doubledInCycle = true;
             long drained = Math.min(disconnectedAtNanos - connectedAtNanos, disconnectedAtNanos - cycleBeganNanos);
             state = new State(2 * state.factor, state.longestConnection).after(Duration.ofNanos(drained));
