@@ -133,7 +133,7 @@ function Counters({bridge, direct, active}) {
     ['Backlog', count(waiting(bridge)), false,
       bridge.drained_at ? `drained in ${distance(bridge.drained_at)}` : bridge.full_at && `${bridge.full_cause ?? 'queue'} full in ${distance(bridge.full_at)}`],
     ['Oldest message', bridge.oldest_age_ms > 0 ? duration(bridge.oldest_age_ms) : 'none', false,
-      bridge.oldest_age_ms > 0 && bridge.sent_first > 0 && `${count(bridge.sent_first)} newer sent first`],
+      bridge.oldest_age_ms > 0 && bridge.sent_first_in_drain > 0 && `${count(bridge.sent_first_in_drain)} newer sent first`],
     direct ? ['Listener', bridge.local_connected ? 'open' : 'closed', !bridge.local_connected]
       : [bridge.source && bridge.source !== LOCAL ? `Source ${bridge.source}` : 'Local broker', bridge.local_connected ? 'subscribed' : 'not subscribed', !bridge.local_connected],
     ...Object.entries(bridge.link_bytes ?? {}).map(([remote, used]) =>

@@ -467,7 +467,9 @@ final class Bridge implements RunningUnit {
         if (error != null) {
             counters.taskFailed(error);
         }
-        counters.sample(now, connectors.flow(), AgeClock.isBehind(context.messageClock()));
+        long oldestAgeMillis =
+                buffers.stream().mapToLong(BufferSnapshot::oldestAgeMs).max().orElse(0);
+        counters.sample(now, connectors.flow(), oldestAgeMillis, AgeClock.isBehind(context.messageClock()));
         return counters.snapshot(
                         now,
                         buffers,

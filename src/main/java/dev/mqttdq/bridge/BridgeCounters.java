@@ -8,6 +8,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.LinkReport;
+import dev.mqttdq.bridge.status.LiveFirstWatch;
 import dev.mqttdq.bridge.status.Losses;
 import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.bridge.status.PublishRateWatch;
@@ -78,7 +79,7 @@ final class BridgeCounters {
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder exhaustedByCloses = new LongAdder();
     private final LongAdder noSubscribers = new LongAdder();
-    private final LongAdder sentFirst = new LongAdder();
+    private final LiveFirstWatch liveFirst;
     private final LongAdder received = new LongAdder();
     private final DeliveryTap tap = new DeliveryTap();
     private final AtomicReference<BatchStats> batches = new AtomicReference<>(BatchStats.NONE);
@@ -102,6 +103,7 @@ final class BridgeCounters {
         batchWatch = new BatchWatch(bridge, source.registry());
         arrivalFields = new ArrivalFieldWatch(source.registry(), nanoTime);
         publishRate = new PublishRateWatch(source.registry(), nanoTime);
+        liveFirst = new LiveFirstWatch(source.registry());
         enqueue = timer("mqtt_dq_enqueue_latency", "Latency from receiving a message to storing it", bridge);
         publish = timer("mqtt_dq_publish_latency", "Latency from publishing a message to its acknowledgement", bridge);
     }
@@ -148,7 +150,8 @@ final class BridgeCounters {
     /**
      * Updates the warnings that follow from the bridge's state rather than from an event. Call it periodically.
      */
-    void sample(BridgeSettings settings, FlowStats flow, boolean clockIsBehind) {
+    void sample(BridgeSettings settings, FlowStats flow, long oldestAgeMillis, boolean clockIsBehind) {
+        liveFirst.sample(settings.liveFirst() && flow.bottleneck() != Bottleneck.NONE, oldestAgeMillis);
         arrivalFields.sampleClock(clockIsBehind && (settings.arrivalField() != null || settings.arrivalProperty()));
         long packets = settings.batch().isEnabled()
                 ? Objects.requireNonNull(batches.get()).sent()
@@ -188,6 +191,7 @@ final class BridgeCounters {
     /** A message was stored. */
     void enqueued(ApplicationMessage message, Duration latency) {
         received.increment();
+        liveFirst.stored(message);
         enqueue.record(latency);
         completeIfFollowed(message, TestMessage::stored, latency);
     }
@@ -238,7 +242,7 @@ final class BridgeCounters {
                 (message, added) -> countArrivalField(message, added, settings.get()),
                 retainedOrder,
                 new DrainPace.Inputs(received::sum, source.absence(), remote.paceFactor(), () -> drainDeadline),
-                sentFirst,
+                liveFirst.sentFirst(),
                 remote.topics(),
                 excluded,
                 responseTopics);
@@ -302,7 +306,8 @@ final class BridgeCounters {
                         arrivalFields.skippedTotal(),
                         noSubscribers.sum(),
                         setAside,
-                        sentFirst.sum()),
+                        liveFirst.sentFirst().sum(),
+                        liveFirst.sentFirstInDrain()),
                 buffers,
                 connectors,
                 losses.report(deadLetters, nanoTime.getAsLong()),

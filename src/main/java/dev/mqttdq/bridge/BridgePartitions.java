@@ -122,6 +122,7 @@ final class BridgePartitions {
                         new QueueLimits(Long.MAX_VALUE, Long.MAX_VALUE, maxAge))
                 .committingEvery(queue.commitInterval())
                 .compressing(queue.compress())
+                .trackingNewMessages(settings.liveFirst())
                 .growing(queue.hasAutomaticLimit() ? Growth.BACKLOG : Growth.NONE)
                 .waitingWhenFull(queue.whenFull() == StorageSettings.WhenFull.WAIT);
     }

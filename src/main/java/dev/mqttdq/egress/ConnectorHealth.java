@@ -2,9 +2,12 @@ package dev.mqttdq.egress;
 
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
+import dev.mqttdq.egress.feed.Hold;
 import dev.mqttdq.egress.send.Sender;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the status of a connector from its connects and disconnects. Belongs to the connector's loop. */
@@ -87,6 +90,7 @@ final class ConnectorHealth {
     ConnectorSnapshot snapshot(boolean hasConnection, long backlog, long inflight) {
         boolean connected = hasConnection || moving;
         DeliveryProblem problem = problem();
+        Set<Hold> holds = sender.holds();
         return new ConnectorSnapshot(
                 index,
                 connected ? ConnectorSnapshot.Status.CONNECTED : ConnectorSnapshot.Status.DISCONNECTED,
@@ -95,6 +99,7 @@ final class ConnectorHealth {
                 Math.max(0, connections - 1),
                 problem == null ? null : problem.text(),
                 connected ? server : null,
+                holds.isEmpty() ? List.of() : holds.stream().map(Hold::label).toList(),
                 problem == null ? Cause.OTHER : problem.cause());
     }
 }

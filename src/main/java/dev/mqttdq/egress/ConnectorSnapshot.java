@@ -5,7 +5,9 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.message.Labelled;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -19,6 +21,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param reconnects Reconnects to the remote
  * @param problem Why it is disconnected or cannot deliver; null if it works
  * @param server The primary or fallback server in use; null while disconnected
+ * @param holds Why some messages wait while it is connected: rejected, invalid_topic, hung_up, head_start,
+ *     no_subscriber, no_local_subscriber, interrupted, retained_interval or former_partition
  * @param cause classifies the problem; sent to peers, but not shown in the REST API
  */
 @JsonNaming(SnakeCaseStrategy.class)
@@ -32,9 +36,11 @@ public record ConnectorSnapshot(
         long reconnects,
         @Nullable String problem,
         @Nullable String server,
+        List<String> holds,
         DeliveryProblem.Cause cause) {
 
     public ConnectorSnapshot {
+        holds = List.copyOf(Objects.requireNonNullElse(holds, List.of()));
         cause = Objects.requireNonNullElse(cause, DeliveryProblem.Cause.OTHER);
     }
 
@@ -62,6 +68,7 @@ public record ConnectorSnapshot(
                 reconnects + other.reconnects,
                 problem == null ? other.problem : problem,
                 server == null ? other.server : server,
+                Stream.concat(holds.stream(), other.holds.stream()).distinct().toList(),
                 problem == null ? other.cause : cause);
     }
 
@@ -70,7 +77,8 @@ public record ConnectorSnapshot(
      */
     public ConnectorSnapshot withDispatched(long messages) {
         long unsent = Math.min(messages, backlog);
-        return new ConnectorSnapshot(index, status, unsent, messages - unsent, reconnects, problem, server, cause);
+        return new ConnectorSnapshot(
+                index, status, unsent, messages - unsent, reconnects, problem, server, holds, cause);
     }
 
     public enum Status implements Labelled {

@@ -52,6 +52,14 @@ public final class OrderKey {
         return Math.floorMod(h, partitions);
     }
 
+    /**
+     * Whether {@code live_first} may send the message before older ones of its key. An older retained message would
+     * overwrite its value at the remote, and a Sparkplug host would see a gap in the sequence.
+     */
+    public static boolean mayOvertake(ApplicationMessage message) {
+        return !message.retain() && !isSparkplug(message.topic());
+    }
+
     /** Whether the topic shares its key with the other topics of an edge node. */
     public static boolean isSparkplug(String topic) {
         return of(topic).length() != topic.length();

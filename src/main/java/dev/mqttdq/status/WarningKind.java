@@ -48,6 +48,7 @@ public enum WarningKind implements Labelled {
     LEGACY_PROTOCOL(Effect.NOTICE, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     LOSS_UNOBSERVABLE(Effect.NOTICE, Lifetime.SESSION, LogPolicy.NONE),
     ARRIVAL_FIELD_SKIPPED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.HOURLY),
+    LIVE_FIRST_LIMITED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.HOURLY),
     CLOCK_BEHIND(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.ON_CHANGE),
     BATCH_OVERHEAD(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.DAILY),
 

@@ -109,25 +109,10 @@ public interface PartitionQueue extends AutoCloseable {
     void pollGroups(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
 
     /**
-     * Keeps track of a bridge's backlog until {@link #endScan}, and sets which of its messages go ahead. The first call
-     * reads the backlog in the background; the result covers what has been read so far. Fails as {@link #browse} does.
+     * Like {@link #poll}, but only for messages of the last seconds, newest first. Older messages stay due. It needs
+     * {@link PartitionSettings#tracksNewMessages}. One poll of each kind may be open.
      */
-    CompletableFuture<BacklogExpiry> scan(Overtaking overtaking);
-
-    void endScan();
-
-    /**
-     * Like {@link #poll}, but only for the messages that go ahead of older ones; see {@link #scan}. One of each kind
-     * may be open. Earlier messages of the same topic may already be dispatched through {@link #poll}, so the reader
-     * must send those first to keep the order.
-     */
-    void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
-
-    /**
-     * Like {@link #browse}, but only for the messages of rare topics, dispatched or not. Each unsettled message that
-     * precedes one of them on its topic is in the result too, or among the known offsets.
-     */
-    CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes);
+    void pollNewest(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener);
 
     /** Sets whether {@link #pollGroups} serves a group, which need not have messages yet. */
     void requestGroup(String group, boolean requested);
@@ -191,7 +176,7 @@ public interface PartitionQueue extends AutoCloseable {
     CompletableFuture<Long> countOverflow(long maxTotalBytes);
 
     /**
-     * Withdraws the open {@link #poll} and {@link #pollAhead}. The callback runs after the listener of every poll that
+     * Withdraws the open {@link #poll} and {@link #pollNewest}. The callback runs after the listener of every poll that
      * was served before.
      */
     void withdrawPoll(Runnable withdrawn);

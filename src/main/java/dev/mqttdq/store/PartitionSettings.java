@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param compresses whether the disk engine compresses a long backlog
  * @param growth how the size limit follows the free space
  * @param recovered see {@link StoredMessage#recovered}
+ * @param tracksNewMessages whether {@link PartitionQueue#pollNewest} returns any message
  */
 public record PartitionSettings(
         long segmentBytes,
@@ -41,7 +42,8 @@ public record PartitionSettings(
         boolean reportsDepartures,
         boolean compresses,
         Growth growth,
-        boolean recovered) {
+        boolean recovered,
+        boolean tracksNewMessages) {
 
     /** The problem of a partition while appends wait at its limit. */
     public static final String FULL = "it has reached queue.max_total_bytes, and queue.when_full is wait";
@@ -98,6 +100,7 @@ public record PartitionSettings(
                 false,
                 false,
                 Growth.NONE,
+                false,
                 false);
     }
 
@@ -147,6 +150,10 @@ public record PartitionSettings(
 
     public PartitionSettings asRecovered(boolean isRecovered) {
         return with("recovered", isRecovered);
+    }
+
+    public PartitionSettings trackingNewMessages(boolean tracks) {
+        return with("tracksNewMessages", tracks);
     }
 
     /** A copy without {@link #maxTotalBytes}. With a {@link #growth}, it still gives way on a full volume. */

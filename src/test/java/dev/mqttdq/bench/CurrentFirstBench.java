@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures how soon current messages pass a backlog on the same bridge, and the rate of mixed QoS on one partition.
+ * Measures how soon current messages pass a backlog, and the rate of mixed QoS on one partition.
  * Each figure stands beside mosquitto's bridge or the last release.
  */
 final class CurrentFirstBench {
@@ -36,7 +36,8 @@ final class CurrentFirstBench {
     private static final String CONFIG = """
             local.server = "%s"
             remotes.far.server = "127.0.0.1:%d"
-            bridges.bulk { remote = far, filter_topic = "devices/#", %s }
+            bridges.bulk { remote = far, filter_topic = "devices/#", exclude_topic = "devices/alarm", %s }
+            bridges.alarms { remote = far, filter_topic = "devices/alarm", priority = 9 }
             """;
 
     /** Seconds, from the start of a drain. */
@@ -64,18 +65,18 @@ final class CurrentFirstBench {
 
     private CurrentFirstBench() {}
 
-    static void print(int readings) throws Exception {
+    static void print() throws Exception {
         System.out.println("| Measurement | mqtt-dq | Beside it |\n|---|---:|---:|");
-        Times alarm = onSlowLink("", ALARM, builder -> builder);
-        Times released = onSlowLink("", ALARM, builder -> builder.release(Releases.LATEST));
+        double mosquitto = mosquittoOnSlowLink().current;
         row(
-                "A new alarm behind %,d messages, at 256 kbit/s and 200 ms".formatted(SLOW_BACKLOG),
-                alarm.current,
+                "A new reading with `live_first`, behind %,d messages at 256 kbit/s and 200 ms".formatted(SLOW_BACKLOG),
+                onSlowLink("live_first = true", READING, builder -> builder).current,
                 "mosquitto",
-                mosquittoOnSlowLink().current);
+                mosquitto);
+        Times alarm = onSlowLink("", ALARM, builder -> builder);
+        row("A new alarm on a bridge with `priority`, behind the same", alarm.current, "mosquitto", mosquitto);
+        Times released = onSlowLink("", ALARM, builder -> builder.release(Releases.LATEST));
         row("The whole of that drain", alarm.drain, "Last release", released.drain);
-        Times reading = onSlowLink("live_first = true", READING, builder -> builder);
-        row("A new reading on that link, with `live_first`", reading.current, "Last release", released.current);
         row(
                 "%d messages of alternating QoS 1 and 2 on one partition, over 300 ms".formatted(MIXED_MESSAGES),
                 mixedQos(true),
@@ -84,9 +85,6 @@ final class CurrentFirstBench {
         System.out.printf(
                 "| Disk writes while %,d messages drain beside 10 new ones a second, with `live_first` | %.1f MB | Without: %.1f MB |%n",
                 PACED_BACKLOG, megabytesWrittenInDrain(true), megabytesWrittenInDrain(false));
-        System.out.printf(
-                "| An alarm among %,d readings, from the start of the process with a 128 MB heap | %.2f s | |%n",
-                readings, alarmAfterRestart(readings));
     }
 
     private static void row(String title, double seconds, String other, double otherSeconds) {
@@ -192,36 +190,6 @@ final class CurrentFirstBench {
                 TimeUnit.MILLISECONDS.sleep(100);
             }
             return (DeviceQueuesBench.writtenBytes(service) - before) / 1e6;
-        }
-    }
-
-    /** After a restart the backlog has to be read. Otherwise the bridge has counted its topics while storing it. */
-    private static double alarmAfterRestart(int readings) throws Exception {
-        try (Mosquitto remote = LinkBench.broker(20);
-                Mosquitto local = LinkBench.broker(1_000);
-                Site site = Site.of(local, remote.port(), "max_publish_rate = 200");
-                Subscriber subscriber = Subscriber.to(remote, ALARM)) {
-            try (ServiceProcess service = site.builder.start().awaitReady();
-                    LoadClient publisher = new LoadClient(local.port(), "publisher");
-                    Publisher device = Publisher.to(local)) {
-                service.status().awaitOk("bulk");
-                LinkBench.operate(service, "pause");
-                for (int sent = 0; sent < readings; ) {
-                    int part = Math.min(100_000, readings - sent);
-                    publisher.publishJson(part, 1, 100);
-                    sent += part;
-                    int expected = sent;
-                    service.status().await("bulk", stats -> stats.enqueue() >= expected);
-                }
-                device.publish(ALARM, 1);
-                service.status().await("bulk", stats -> stats.enqueue() > readings);
-                service.terminate();
-            }
-            long started = System.nanoTime();
-            try (ServiceProcess service = site.builder.start().awaitReady()) {
-                LinkBench.operate(service, "resume");
-                return secondsUntil(started, () -> subscriber.log().size() > 0);
-            }
         }
     }
 

@@ -27,7 +27,7 @@ import org.springframework.util.FileSystemUtils;
  * {@code KBIT:RTT_MS}, {@code release [KBIT:RTT_MS...]} to compare with the last release instead of mosquitto,
  * {@code metered} for only the {@link MeteredLinkBench}, {@code readings [MILLIS...]} or
  * {@code retained [LINES...]} for the {@link MeteredTrafficBench}, {@code flapping [SECONDS]} for the
- * {@link FlappingLinkBench}, {@code current [READINGS]} for the {@link CurrentFirstBench},
+ * {@link FlappingLinkBench}, {@code current} for the {@link CurrentFirstBench},
  * {@code storms [SECONDS]} for the {@link ReconnectStormBench}, or
  * {@code batches CAPTURE [KBIT...]} for the {@link BatchedLinkBench}.
  */
@@ -62,7 +62,7 @@ final class LinkBench {
             return;
         }
         if (args.length > 0 && args[0].equals("current")) {
-            CurrentFirstBench.print(rest.isEmpty() ? 400_000 : Integer.parseInt(rest.get(0)));
+            CurrentFirstBench.print();
             return;
         }
         if (args.length > 0 && args[0].equals("storms")) {

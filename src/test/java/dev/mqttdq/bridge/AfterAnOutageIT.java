@@ -3,6 +3,7 @@ package dev.mqttdq.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.MessageLog;
 import dev.mqttdq.testkit.Mosquitto;
@@ -55,19 +56,23 @@ class AfterAnOutageIT {
     }
 
     @Test
-    void anAlarmOvertakesTheBacklog() {
+    void aBacklogLeavesAsItCame() {
         start("");
         try (Subscriber subscriber = Subscriber.to(remote, "#")) {
             link.refuse();
-            publish(6_000, 1, SENSORS);
-            publish(1, 1, any -> "plant/alarm");
+            publish(6_000, 0, SENSORS);
+            publish(1, 1, any -> "plant/end");
             awaitPaceOfAnOldBacklog();
 
             link.accept();
 
-            await().until(() -> !subscriber.log().arrivals("plant/alarm").isEmpty());
-            assertThat(numbers(subscriber.log()).indexOf(6_000)).isLessThan(1_000);
-            await().until(() -> service.bridge("up").path("sent_first").asInt() == 1);
+            MessageLog log = subscriber.awaitSize(published);
+            List<Integer> ofPartition = numbers(log).stream()
+                    .filter(number -> number == 6_000
+                            || OrderKey.partition(SENSORS.apply(number), 4) == OrderKey.partition("plant/end", 4))
+                    .toList();
+            assertThat(ofPartition).hasSizeGreaterThan(500).isSorted();
+            assertThat(log.arrivals("plant/1")).allMatch(arrival -> arrival.qos() == 0);
         }
     }
 
@@ -105,23 +110,6 @@ class AfterAnOutageIT {
     }
 
     @Test
-    void thePaceDoublesOnALinkThatIsSeldomUp() {
-        start("");
-        link.refuse();
-        publish(5_000, 1, SENSORS);
-        awaitPaceOfAnOldBacklog();
-        link.accept();
-        service.status().await("up", stats -> stats.publish() > 800);
-        link.refuse();
-        publish(2_000, 1, SENSORS);
-        await().atMost(Duration.ofMinutes(2)).until(() -> oldestAgeMillis() > 100_000);
-
-        link.accept();
-
-        await().until(() -> service.bridge("up").path("pace_factor").asInt() == 2);
-    }
-
-    @Test
     void theBacklogOfTheLocalBrokerIsPaced() {
         start("");
         service.terminate();
@@ -135,7 +123,7 @@ class AfterAnOutageIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"plant/reading, 0, 4", "plant/request/%d, 1, 1", "spBv1.0/plant/DDATA/edge/%d, 1, 4"})
+    @CsvSource({"plant/reading, 1, 4", "plant/request/%d, 1, 1", "spBv1.0/plant/DDATA/edge/%d, 1, 4"})
     void aLateSubscriberGetsTheBacklogInOrder(String topic, int qos, int partitions) {
         start("buffer_pool_size = " + partitions);
         IntFunction<String> topics = number -> topic.replace("%d", Integer.toString(number));

@@ -149,7 +149,7 @@ public final class BridgeSnapshotBuilder {
 
     public BridgeSnapshotBuilder connector(
             ConnectorSnapshot.Status status, DeliveryProblem.Cause cause, String problem) {
-        return connector(new ConnectorSnapshot(connectors.size(), status, 0, 0, 0, problem, null, cause));
+        return connector(new ConnectorSnapshot(connectors.size(), status, 0, 0, 0, problem, null, List.of(), cause));
     }
 
     public BridgeSnapshotBuilder warning(Warning warning) {
@@ -238,7 +238,17 @@ public final class BridgeSnapshotBuilder {
                 false,
                 null,
                 new MessageCounts(
-                        counters[0], counters[1], counters[2], counters[3], dropByReason, retriedByReason, 0, 0, 0, 0),
+                        counters[0],
+                        counters[1],
+                        counters[2],
+                        counters[3],
+                        dropByReason,
+                        retriedByReason,
+                        0,
+                        0,
+                        0,
+                        0,
+                        0),
                 buffers,
                 connectors,
                 new LossReport(deadLetters, lastDeadLetter, losing, false, false, evictedDeadLetters),

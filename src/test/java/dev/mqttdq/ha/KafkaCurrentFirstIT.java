@@ -20,7 +20,7 @@ class KafkaCurrentFirstIT {
     private static final int BACKLOG = 500;
 
     @Test
-    void anAlarmAndANewReadingOvertakeABacklogOnKafka(@TempDir Path directory) {
+    void aNewReadingOvertakesABacklogOnKafka(@TempDir Path directory) {
         String bridge = Site.bridge("up", "plant/#", "live_first = true, max_publish_rate = 10");
         try (Site site = new Site(KafkaCluster.shared(), "current-first", directory, 1, bridge);
                 Subscriber subscriber = Subscriber.to(site.remote, "plant/#");
@@ -29,11 +29,10 @@ class KafkaCurrentFirstIT {
             site.awaitBalanced(1);
             site.any().process().status().operate("up", "pause");
             device.publishEach(BACKLOG, 1, "plant/1", "plant/2", "plant/3", "plant/4", "plant/5", "plant/6");
-            device.publish("plant/alarm", 1);
-            site.any().process().status().await("up", stats -> stats.enqueue() > 6 * BACKLOG);
+            site.any().process().status().await("up", stats -> stats.enqueue() >= 6 * BACKLOG);
             site.any().process().status().operate("up", "resume");
             MessageLog log = subscriber.log();
-            Site.eventually(() -> assertThat(log.arrivals("plant/alarm")).hasSize(1));
+            Site.eventually(() -> assertThat(log.size()).isGreaterThan(20));
 
             device.publish("plant/1", 1);
 

@@ -2,6 +2,7 @@ package dev.mqttdq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.message.OrderKey;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +21,8 @@ class AwsScenariosTest {
     @Test
     void retainsOneMessagePerTopicAndSecondWhileOtherTopicsContinue(@TempDir Path directory) {
         try (ScriptedSite site = new ScriptedSite(directory)) {
-            site.start(UP);
+            assertThat(OrderKey.partition("state", 2)).isEqualTo(OrderKey.partition("event", 2));
+            site.start(UP + "bridges.up.buffer_pool_size = 2");
             for (int i = 0; i < 50; i++) {
                 site.local.retain(1, "state", Integer.toString(i));
                 site.local.publish("event", "x");
@@ -32,6 +34,23 @@ class AwsScenariosTest {
             assertThat(site.cloud.values("event")).hasSize(50);
             site.run();
             assertThat(site.cloud.values("state")).isEqualTo(site.local.values("state"));
+        }
+    }
+
+    @Test
+    void onOnePartitionNothingOvertakesARetainedMessageThatWaits(@TempDir Path directory) {
+        try (ScriptedSite site = new ScriptedSite(directory)) {
+            site.start(UP);
+            for (int i = 0; i < 10; i++) {
+                site.local.retain(1, "state", "state " + i);
+                site.local.publish("event", "event " + i);
+            }
+
+            site.run(Duration.ofMillis(2_500));
+
+            assertThat(site.bridge("up").connectors().get(0).holds()).containsExactly("retained_interval");
+            site.run();
+            assertThat(site.cloud.values("#")).isEqualTo(site.local.values("#"));
         }
     }
 

@@ -6,6 +6,8 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.message.OrderKey;
+import dev.mqttdq.status.Warning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,10 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rare topics and {@code live_first} overtake a backlog. Each payload starts with the number of its message. */
+/** What overtakes a backlog: by default nothing. Each payload starts with the number of its message. */
 @Tag("slow")
 @Tag("ci")
 class CurrentFirstScenariosTest {
@@ -30,7 +31,6 @@ class CurrentFirstScenariosTest {
             bridges.up { remote = cloud, filter_topic = "a/#" }
             """;
     private static final String LIVE_FIRST = PLAIN + "bridges.up.live_first = true\n";
-    private static final String ALARM = "a/alarm";
     private static final int SENSORS = 16;
     private static final int BACKLOG = 3_200;
 
@@ -49,58 +49,18 @@ class CurrentFirstScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "",
-                "bridges.up.max_publish_rate = 50",
-                "bridges.up.max_publish_rate = 0, remotes.cloud.max_bytes_per_second = 2KB",
-                "remotes.cloud.connections = 1"
-            })
-    void theAlarmsOfAnOutageAndNewOnesGoFirst(String limit) {
-        collectBacklog(PLAIN + limit);
-        publish(ALARM);
-
-        reconnect();
-        site.run(ofSeconds(2));
-        assertThat(numbers(ALARM)).hasSize(1);
-
-        publish(ALARM);
-        site.run(ofSeconds(1));
-        assertThat(numbers(ALARM)).hasSize(2);
-        assertThatAllArriveOnceAndInOrder();
-    }
-
-    @Test
-    void anAlarmOvertakesABacklogThatOnlyTheLinkLimits() {
-        useSlowLink();
-        collectBacklog(PLAIN + "bridges.up.max_publish_rate = 0");
-        publish(ALARM);
-
-        reconnect();
-        site.run(ofSeconds(2));
-
-        assertThat(numbers(ALARM)).hasSize(1);
-    }
-
-    @Test
-    void anAlarmOvertakesAReplay() {
-        site.start(PLAIN + "bridges.up.queue.keep_delivered = 24h");
-        publishReadings(BACKLOG);
-        site.run();
-        site.beginReplay("up");
-        site.run(ofSeconds(3));
-
-        publish(ALARM);
-        site.run(ofSeconds(1));
-
-        assertThat(numbers(ALARM)).hasSize(1);
-        assertThat(numbers("a/#").size()).isLessThan(2 * BACKLOG);
-    }
-
-    @Test
-    void aSinglePartitionKeepsItsOrder() {
-        collectBacklog(PLAIN + "bridges.up.buffer_pool_size = 1");
-        publish(ALARM);
+    @ValueSource(strings = {"", "bridges.up.max_publish_rate = 50", "bridges.up.buffer_pool_size = 1"})
+    void theEndOfAJobFollowsItsReadings(String more) {
+        String end = IntStream.iterate(0, number -> number + 1)
+                .mapToObj(number -> "a/end" + number)
+                .filter(topic -> OrderKey.partition(topic, 4) == OrderKey.partition("a/reading", 4))
+                .findFirst()
+                .orElseThrow();
+        site.start(PLAIN + more);
+        site.uplink.setState(Link.State.REFUSING);
+        IntStream.range(0, BACKLOG).forEach(index -> publish("a/reading"));
+        publish(end);
+        site.run(ofMinutes(10));
 
         reconnect();
         site.run();
@@ -108,55 +68,104 @@ class CurrentFirstScenariosTest {
         assertThat(numbers("a/#")).isSorted().hasSize(published);
     }
 
-    @Test
-    void aShortDrainKeepsTheOrderOfItsPartitions() {
-        site.start(PLAIN);
+    @ParameterizedTest
+    @ValueSource(strings = {"", "bridges.up.max_publish_rate = 0", "remotes.cloud.connections = 1"})
+    void anAlarmOnABridgeWithPriorityArrivesWithinASecond(String more) {
+        useSlowLink();
+        collectBacklog(PLAIN + "bridges.alarms { remote = cloud, filter_topic = alarm, priority = 9 }\n" + more);
+        publishReadings(10_000 - BACKLOG);
+        reconnect();
 
-        site.duringOutage(() -> {
-            publishReadings(1_700);
-            publish(ALARM);
-        });
+        for (int alarms = 1; alarms <= 10; alarms++) {
+            site.run(ofSeconds(2));
+            publish("alarm");
+            site.run(ofSeconds(1));
+            assertThat(numbers("alarm")).hasSize(alarms);
+        }
+        assertThat(numbers("a/#")).hasSizeLessThan(10_000);
+    }
 
-        assertThat(site.bridge("up").counts().sentFirst()).isZero();
+    @ParameterizedTest
+    @ValueSource(strings = {"", "bridges.up.max_publish_rate = 0", "bridges.up.buffer_pool_size = 1"})
+    void withLiveFirstAReadingDoesNotWaitForABurstFromJustBeforeTheReconnect(String more) {
+        useSlowLink();
+        collectBacklog(LIVE_FIRST + more);
+        publishReadings(2_000);
+        reconnect();
+        site.run(ofSeconds(1));
+
+        publish("a/1");
+        site.run(ofSeconds(2));
+
+        assertThat(numbers("a/1")).contains(published - 1);
     }
 
     @Test
-    void theStatusShowsTheAgeOfTheHistoryAndWhatWentFirst() {
-        collectBacklog(PLAIN);
-        publish(ALARM);
-        publish(ALARM);
+    void withLiveFirstAShortBacklogAtALowRateIsOvertakenToo() {
+        site.start(LIVE_FIRST + "bridges.up { max_publish_rate = 1, buffer_pool_size = 1 }");
+        publishReadings(30);
+        site.run(ofSeconds(12));
 
-        reconnect();
+        publish("a/1");
         site.run(ofSeconds(3));
 
-        BridgeSnapshot bridge = site.bridge("up");
-        assertThat(bridge.counts().sentFirst()).isEqualTo(2);
-        assertThat(Duration.ofMillis(bridge.oldestAgeMs())).isGreaterThan(ofMinutes(10));
+        assertThat(numbers("a/1")).contains(published - 1);
     }
 
     @Test
-    void aRareTopicKeepsItsOrderThroughRejectionsCutsKillsAndANewPoolSize() throws IOException {
-        Restrictions acl = new Restrictions(site.scheduler);
-        site.cloud.model.policies.add(acl);
-        String slow = PLAIN + "bridges.up.max_publish_rate = 40\n";
-        collectBacklog(slow);
-        IntStream.range(0, 60).forEach(index -> publish(ALARM));
-        acl.denies = ALARM::equals;
+    void withLiveFirstABurstAfterTheDrainKeepsItsOrder() {
+        collectBacklog(LIVE_FIRST);
         reconnect();
-        publishAlarmsFor(10);
-        site.uplink.cut();
-        publishAlarmsFor(5);
-        acl.denies = topic -> false;
-        publishAlarmsFor(15);
-        site.crash();
-        site.begin(slow);
-        publishAlarmsFor(10);
-        site.reload(slow + "bridges.up.buffer_pool_size = 3");
-        publishAlarmsFor(10);
+        site.run();
 
-        site.run(ofMinutes(5));
+        IntStream.range(0, 100).forEach(index -> publish("a/burst"));
+        site.run(ofSeconds(5));
 
-        assertThat(numbers(ALARM).stream().distinct()).isSorted().hasSize(110);
+        assertThat(numbers("a/burst")).isSorted().hasSize(100);
+    }
+
+    @Test
+    void theStatusCountsWhatWentFirstInThisDrain() {
+        site.start(LIVE_FIRST);
+        for (int drain = 1; drain <= 2; drain++) {
+            site.uplink.setState(Link.State.REFUSING);
+            assertThat(site.bridge("up").counts().sentFirstInDrain()).isZero();
+            publishReadings(BACKLOG);
+            site.run(ofMinutes(10));
+            site.uplink.setState(Link.State.UP);
+            site.run(ofSeconds(3));
+
+            publishReadings(2);
+            site.run(ofSeconds(1));
+
+            BridgeSnapshot bridge = site.bridge("up");
+            assertThat(bridge.counts().sentFirstInDrain()).isEqualTo(2);
+            assertThat(bridge.counts().sentFirst()).isEqualTo(2L * drain);
+            assertThat(Duration.ofMillis(bridge.oldestAgeMs())).isGreaterThan(ofMinutes(10));
+            site.run();
+        }
+    }
+
+    @Test
+    void theStatusSaysThatRetainedMessagesDoNotGoFirst() {
+        collectBacklog(LIVE_FIRST);
+        reconnect();
+        publish("a/1");
+        site.run(ofSeconds(2));
+        assertThat(warnings()).doesNotContain("live_first_limited");
+
+        site.local.retain(1, "a/state", "-1");
+        site.run(ofSeconds(2));
+
+        assertThat(warnings()).contains("live_first_limited");
+        site.run();
+        assertThat(warnings()).doesNotContain("live_first_limited");
+    }
+
+    private List<String> warnings() {
+        return site.bridge("up").sourceReport().warnings().stream()
+                .map(Warning::kind)
+                .toList();
     }
 
     @Test
@@ -172,44 +181,6 @@ class CurrentFirstScenariosTest {
         assertThat(numbers("a/#")).contains(published - SENSORS, published - 1).hasSizeLessThan(BACKLOG / 2);
         site.run(ofMinutes(5));
         assertThat(numbers("a/#")).doesNotHaveDuplicates().hasSize(published);
-    }
-
-    /** With few messages each, all topics of a fleet could count as rare. */
-    @ParameterizedTest
-    @CsvSource({"100, 100, true", "100, 30, true", "100, 100, false", "100, 30, false"})
-    void aNewMessageDoesNotWaitForManyRareTopics(int topics, int each, boolean liveFirst) {
-        useSlowLink();
-        site.start(liveFirst ? LIVE_FIRST : PLAIN);
-        site.uplink.setState(Link.State.REFUSING);
-        IntStream.range(0, topics * each).forEach(index -> publish("a/" + index % topics + "/temperature"));
-        site.run(ofMinutes(10));
-        reconnect();
-        site.run(ofSeconds(3));
-
-        String topic = liveFirst ? "a/1/temperature" : ALARM;
-        publish(topic);
-        site.run(ofSeconds(2));
-
-        assertThat(numbers(topic)).contains(published - 1);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aNewMessageOvertakesTheRareTopicsOfTheOutage(boolean liveFirst) {
-        useSlowLink();
-        collectBacklog(liveFirst ? LIVE_FIRST : PLAIN);
-        publishReadings(3 * BACKLOG);
-        IntStream.range(0, 1_000).forEach(index -> publish("a/state/" + index % 100));
-        site.run(ofMinutes(10));
-        reconnect();
-        site.run(ofSeconds(2));
-
-        String topic = liveFirst ? "a/1" : ALARM;
-        publish(topic);
-        site.run(ofSeconds(3));
-
-        assertThat(numbers(topic)).contains(published - 1);
-        assertThat(numbers("a/state/#")).hasSizeBetween(100, 900);
     }
 
     @Test
@@ -257,10 +228,10 @@ class CurrentFirstScenariosTest {
 
     /** While a partition has suspects, all messages of its connection are sent one at a time. */
     @Test
-    void suspectsOfTheHistoryDoNotWaitForAStreamOfRareTopics() {
+    void suspectsOfTheHistoryDoNotWaitForAStreamOfNewTopics() {
         useSlowLink();
         hangUpOn("a/poison");
-        collectBacklog(PLAIN + "bridges.up.pool_size = 1");
+        collectBacklog(LIVE_FIRST + "bridges.up.pool_size = 1");
         IntStream.range(0, 101).forEach(index -> site.local.publish("a/poison", "-1"));
         publishReadings(BACKLOG);
         reconnect();
@@ -317,13 +288,6 @@ class CurrentFirstScenariosTest {
         site.runUntil(() -> site.bridge("up").counts().publish() > 0);
     }
 
-    private void publishAlarmsFor(int seconds) {
-        for (int second = 0; second < seconds; second++) {
-            publish(ALARM);
-            site.run(ofSeconds(1));
-        }
-    }
-
     private void publishReadings(int count) {
         IntStream.range(0, count).forEach(index -> publish("a/" + index % SENSORS));
     }
@@ -337,12 +301,5 @@ class CurrentFirstScenariosTest {
                 .map(String::strip)
                 .map(Integer::valueOf)
                 .toList();
-    }
-
-    private void assertThatAllArriveOnceAndInOrder() {
-        site.run(ofMinutes(5));
-        assertThat(numbers("a/#")).doesNotHaveDuplicates().hasSize(published);
-        IntStream.range(0, SENSORS)
-                .forEach(sensor -> assertThat(numbers("a/" + sensor)).isSorted());
     }
 }

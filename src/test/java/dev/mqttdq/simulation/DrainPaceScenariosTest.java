@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import io.netty.handler.codec.mqtt.MqttProperties;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -254,7 +255,42 @@ class DrainPaceScenariosTest {
         site.uplink.setState(Link.State.UP);
         publishSteadily(50, 60);
 
-        assertThat(peakPerSecond()).isLessThanOrEqualTo(250);
+        // The messages of five seconds are about to expire, and are sent on top of the pace.
+        assertThat(peakPerSecond()).isLessThanOrEqualTo(250 + 5 * 50);
+        assertThat(receivedBySubscriberThatTakes(250)).isEqualTo(arrivals.size());
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void oneExpiringAlarmFloodsNoSubscriber() {
+        collectOldBacklog(PLAIN);
+        publish(3_000);
+        MqttProperties expiry = new MqttProperties();
+        expiry.add(new MqttProperties.IntegerProperty(MqttProperties.PUBLICATION_EXPIRY_INTERVAL, 8));
+        site.local.model.route(new Publication("a/1", new byte[1], 1, false, expiry, null), null);
+
+        site.uplink.setState(Link.State.UP);
+        site.run();
+
+        assertThat(receivedBySubscriberThatTakes(250)).isEqualTo(published);
+        assertThat(site.bridge("up").counts().dropByReason()).containsOnlyKeys("expired");
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("ci")
+    void aBriefCutInADrainFloodsNoSubscriber() {
+        startAndLoseTheRemote(PLAIN + "remotes.cloud.max_reconnect_delay_s = 1");
+        publishSteadily(100, 110);
+        site.uplink.setState(Link.State.UP);
+        publishSteadily(100, 65);
+        site.uplink.setState(Link.State.REFUSING);
+        publishSteadily(100, 2);
+
+        drain(100);
+
+        assertThat(receivedBySubscriberThatTakes(250)).isEqualTo(arrivals.size());
     }
 
     @Test
@@ -266,6 +302,7 @@ class DrainPaceScenariosTest {
         site.uplink.setState(Link.State.UP);
         publishSteadily(50, 6);
         site.uplink.setState(Link.State.REFUSING);
+        site.run(ofMinutes(14));
         publishSteadily(50, 130);
         site.crash();
 

@@ -6,6 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -120,6 +121,38 @@ class LargeTransferScenariosTest {
         site.run();
 
         assertThat(site.cloud.published("d/reading/#")).hasSizeGreaterThanOrEqualTo(20);
+    }
+
+    @Test
+    void onOnePartitionNoMessageOvertakesIt() {
+        sendOnALinkThatIsCutAfter(ofSeconds(30), "bridges.up.buffer_pool_size = 1");
+        site.local.publish("d/apply", "now");
+        site.run(ofMinutes(5));
+        assertThat(site.cloud.published("d/#")).isEmpty();
+        assertThat(site.bridge("up").statusReason()).contains("d/picture", "all later messages wait");
+
+        lifetime = null;
+        site.run(ofMinutes(10));
+
+        assertThat(site.cloud.published("d/#"))
+                .map(ModelBroker.Publication::topic)
+                .containsExactly("d/picture", "d/apply");
+        assertThat(site.bridge("up").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void onOnePartitionItDelaysNothingOnceItHasExpired() {
+        lifetime = ofSeconds(30);
+        site.start(UP + "bridges.up.buffer_pool_size = 1");
+        MqttProperties expiry = new MqttProperties();
+        expiry.add(new MqttProperties.IntegerProperty(MqttProperties.PUBLICATION_EXPIRY_INTERVAL, 180));
+        site.local.model.route(
+                new ModelBroker.Publication("d/picture", new byte[2_000_000], 1, false, expiry, null), null);
+        site.local.publish("d/reading", "21.5");
+
+        site.run(ofMinutes(4));
+
+        assertThat(site.cloud.values("d/reading")).isNotEmpty();
     }
 
     @Test

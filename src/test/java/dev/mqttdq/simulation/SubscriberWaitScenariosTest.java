@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -21,7 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A remote broker that returns before its subscriber. */
@@ -240,8 +240,8 @@ class SubscriberWaitScenariosTest {
         deliverAndLoseTheRemote(PLAIN, "a/1");
         publish("a/1", 1);
         returnFor(300);
-        // One probe every two seconds.
-        assertThat(unheardPackets).isBetween(2, 62);
+        // The probes back off from 2 s to 16 s.
+        assertThat(unheardPackets).isBetween(2, 12);
         unheardPackets = 0;
 
         loseTheRemote();
@@ -261,7 +261,7 @@ class SubscriberWaitScenariosTest {
         returnFor(70);
 
         subscribed = topic -> true;
-        site.run(ofSeconds(3));
+        site.run(ofSeconds(17));
 
         assertThat(site.cloud.values("a/#")).hasSize(3 * topics.length);
     }
@@ -275,8 +275,81 @@ class SubscriberWaitScenariosTest {
 
         returnFor(300);
 
-        // Each topic is repeated at the end of the wait, and each of four connections probes every two seconds.
-        assertThat(unheardPackets - topics.length).isLessThanOrEqualTo(topics.length + 4 * 60);
+        // Each topic is repeated at the end of the wait, and each of four connections sends ten probes.
+        assertThat(unheardPackets - topics.length).isLessThanOrEqualTo(topics.length + 4 * 10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5, 10, 30})
+    void theRepeatsForARuleDoNotGrowWithTheReconnects(int upSeconds) {
+        String[] topics =
+                IntStream.range(0, 200).mapToObj(index -> "a/" + index).toArray(String[]::new);
+        deliverAndLoseTheRemote(PLAIN + "remotes.cloud.max_reconnect_delay_s = 1", topics);
+        List.of(topics).forEach(topic -> publish(topic, 1));
+
+        for (int second = 0; second < 600; second += 2 * upSeconds) {
+            site.uplink.setState(Link.State.UP);
+            site.run(ofSeconds(upSeconds));
+            site.uplink.setState(Link.State.REFUSING);
+            site.run(ofSeconds(upSeconds));
+        }
+
+        assertThat(site.bridge("up").counts().noSubscribers()).isEqualTo(topics.length);
+        assertThat(unheardPackets - topics.length).isLessThan(300);
+    }
+
+    @Test
+    void anEmqxProfileRepeatsNothingForARule() {
+        deliverAndLoseTheRemote(PLAIN + "remotes.cloud.profile = emqx", "a/1");
+        publish("a/1", 10);
+
+        returnFor(300);
+
+        assertThat(unheardPackets).isEqualTo(10);
+    }
+
+    /** Each alarm has its own topic, and some precede all readings of their partition. */
+    @ParameterizedTest
+    @ValueSource(strings = {"a/alarm/", "alarm/"})
+    void theFirstAlarmEverWaitsWithTheReadings(String prefix) {
+        subscribed = "a/1"::equals;
+        deliverAndLoseTheRemote(
+                PLAIN + "bridges.alarms { remote = cloud, filter_topic = \"alarm/#\", priority = 9 }",
+                "a/1",
+                "a/debug");
+        IntStream.range(0, 20).forEach(index -> publish(prefix + index, 1));
+        publish("a/1", 100);
+
+        returnFor(20);
+        subscribed = topic -> true;
+        site.run();
+
+        assertThat(site.cloud.values(prefix + "#")).hasSize(20);
+    }
+
+    @Test
+    void aLampThatIsSwitchedOffDoesNotDelayThePump() {
+        site.local.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+                return subscribed.test(message.topic()) ? Verdict.ACCEPT : Verdict.NO_SUBSCRIBERS;
+            }
+        });
+        site.begin("bridges.down { source = cloud, remote = local, filter_topic = \"c/#\" }");
+        site.run(ofSeconds(5));
+        site.cloud.publish("c/lamp", "on");
+        site.run(ofSeconds(1));
+        subscribed = "c/pump"::equals;
+
+        site.cloud.publish("c/lamp", "dim");
+        site.run(ofSeconds(1));
+        site.cloud.publish("c/pump", "stop");
+        site.run(ofSeconds(1));
+
+        assertThat(site.local.values("c/pump")).containsExactly("stop");
+        subscribed = topic -> true;
+        site.run();
+        assertThat(site.local.values("c/lamp")).containsExactly("on", "dim");
     }
 
     @Test
@@ -294,7 +367,7 @@ class SubscriberWaitScenariosTest {
     }
 
     @Test
-    void aPartitionThatWaitsAsAWholeLetsNoOtherTopicExpire() {
+    void aMessageThatExpiresBehindAWaitingPartitionIsCounted() {
         deliverAndLoseTheRemote(PLAIN + "bridges.up { buffer_pool_size = 1 }", "a/offline", "a/online");
         subscribed = "a/online"::equals;
         returnFor(10);
@@ -306,7 +379,7 @@ class SubscriberWaitScenariosTest {
         site.local.model.route(new Publication("a/online", new byte[1], 1, false, expiry, null), null);
         site.run();
 
-        assertThat(site.cloud.values("a/online")).hasSize(2);
+        assertThat(site.bridge("up").counts().dropByReason()).containsExactly(Map.entry("expired", 1L));
     }
 
     @ParameterizedTest
@@ -341,22 +414,17 @@ class SubscriberWaitScenariosTest {
         assertThat(site.cloud.values("spBv1.0/#")).endsWith("birth");
     }
 
-    @ParameterizedTest
-    @CsvSource({"a/1, '', 1", "a/1, 'bridges.up.remote_qos = at_most_1', 0", "spBv1.0/plant/NDATA/edge, '', 0"})
-    void oneQos0MessageAMinuteAsksForItsSubscriber(String topic, String more, int raised) {
+    /** With QoS 1, the readings would fill the sessions of offline subscribers. */
+    @Test
+    void qos0StaysQos0() {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
         subscribed = any -> true;
-        site.start(PLAIN + "bridges.up { filter_topic = \"#\", pool_size = 1 }\n" + more);
-        site.run(ofMinutes(5));
+        IntStream.range(0, 50)
+                .forEach(index -> site.local.model.route(Publication.of("a/" + index, "0", 0, false), null));
 
-        for (int second = 0; second < 50; second++) {
-            site.local.model.route(Publication.of(topic + second, "reading", 0, false), null);
-            site.run(ofSeconds(1));
-        }
+        returnFor(300);
 
-        assertThat(site.cloud.qosLevels("#"))
-                .hasSize(50)
-                .filteredOn(qos -> qos == 1)
-                .hasSize(raised);
+        assertThat(site.cloud.qosLevels("#").stream().skip(1)).hasSize(50).containsOnly(0);
     }
 
     private void assertThatABacklogWaits() {

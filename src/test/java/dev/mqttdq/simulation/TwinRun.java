@@ -7,6 +7,7 @@ import static java.time.Duration.ofSeconds;
 
 import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.simulation.ModelBroker.Publication;
+import dev.mqttdq.simulation.TwinScenario.Trait;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,21 @@ final class TwinRun implements BrokerPolicy {
 
     /** The two runs reconnect at slightly different times, which decides about messages that expire just then. */
     private static final int RECONNECT_SECONDS = 3;
+
+    private static final int LARGE_MESSAGE = 50;
+    private static final int LARGE_BYTES = 1 << 20;
+
+    /** By number, the highest QoS with which the remote got a message. */
+    final Map<Integer, Integer> qos = new TreeMap<>();
+
+    /** The packets that the remote has accepted, including the repeats. */
+    int packets;
+
+    /** The messages that the bridge has counted as expired or too old. */
+    long expired;
+
+    /** The messages with QoS 1 in the order of their arrival, as the session of an offline subscriber queues them. */
+    final List<Integer> offlineSession = new ArrayList<>();
 
     /** In the order of their first arrival. */
     final Set<Integer> received = new LinkedHashSet<>();
@@ -61,6 +77,7 @@ final class TwinRun implements BrokerPolicy {
     }
 
     private void run(boolean twin) {
+        site.uplink.bytesPerSecond = scenario.has(Trait.LARGE_MESSAGE) ? LARGE_BYTES / 5 : 0;
         site.begin(scenario.settings(twin));
         site.run(ofSeconds(5));
         publish(40);
@@ -82,6 +99,8 @@ final class TwinRun implements BrokerPolicy {
             backlogAfterPass.add(counts.enqueue() - counts.dequeue());
         }
         site.run(ofMinutes(4));
+        Map<String, Long> drops = site.bridge("up").counts().dropByReason();
+        expired = drops.getOrDefault("expired", 0L) + drops.getOrDefault("too_old", 0L);
         site.cloud.model.retained.forEach((topic, message) -> retained.put(topic, message.text()));
     }
 
@@ -95,34 +114,55 @@ final class TwinRun implements BrokerPolicy {
     }
 
     private void publish(int count) {
-        MqttProperties properties = new MqttProperties();
+        MqttProperties expiry = new MqttProperties();
         if (scenario.lifetimeSeconds() > 0 && !scenario.byMaxAge()) {
-            properties.add(new MqttProperties.IntegerProperty(
+            expiry.add(new MqttProperties.IntegerProperty(
                     MqttProperties.PUBLICATION_EXPIRY_INTERVAL, scenario.lifetimeSeconds()));
         }
         int lifeAtReturn = second + scenario.lifetimeSeconds() - scenario.downSeconds();
         for (int i = 0; i < count; i++) {
             int number = published++;
-            if (second >= 0 && scenario.lifetimeSeconds() > 0 && lifeAtReturn <= RECONNECT_SECONDS) {
+            if (second >= 0 && scenario.expires(number) && lifeAtReturn <= RECONNECT_SECONDS) {
                 borderline.add(number);
             }
             String topic = scenario.topics().of(number);
-            byte[] payload = Integer.toString(number).getBytes(UTF_8);
+            boolean isLarge = number == LARGE_MESSAGE && scenario.has(Trait.LARGE_MESSAGE);
+            byte[] payload = (number + " ".repeat(isLarge ? LARGE_BYTES : 0)).getBytes(UTF_8);
+            MqttProperties properties = scenario.expires(number) ? expiry : MqttProperties.NO_PROPERTIES;
             boolean retain = topic.equals("a/3") && scenario.lateSeconds() == 0;
-            site.local.model.route(new Publication(topic, payload, scenario.qos(), retain, properties, null), null);
+            site.local.model.route(
+                    new Publication(topic, payload, scenario.qosOf(number), retain, properties, null), null);
         }
     }
 
     @Override
     public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+        Integer number = numberOf(message);
+        if (number != null) {
+            packets++;
+            qos.merge(number, message.qos(), Math::max);
+        }
+        if (second >= 0 && scenario.has(Trait.RULE)) {
+            routed(message);
+            return Verdict.NO_SUBSCRIBERS;
+        }
         return subscribed ? Verdict.ACCEPT : Verdict.NO_SUBSCRIBERS;
     }
 
     @Override
     public void routed(Publication message) {
-        if (message.text().matches("\\d+") && subscriberHasRoom()) {
-            received.add(Integer.valueOf(message.text()));
+        Integer number = numberOf(message);
+        if (number != null && message.qos() > 0) {
+            offlineSession.add(number);
         }
+        if (number != null && subscriberHasRoom()) {
+            received.add(number);
+        }
+    }
+
+    private static Integer numberOf(Publication message) {
+        String text = message.text().strip();
+        return text.matches("\\d+") ? Integer.valueOf(text) : null;
     }
 
     private boolean subscriberHasRoom() {

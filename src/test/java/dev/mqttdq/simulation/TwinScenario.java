@@ -4,6 +4,8 @@ import dev.mqttdq.config.value.Records;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Publishes and faults that are fixed in advance, so that two bridges can be compared. After a warm-up, the uplink is
@@ -15,6 +17,7 @@ import java.util.Random;
  * @param lateSeconds how long after the link the subscriber returns
  * @param subscriberRate the messages a second that the subscriber takes; 0 for any number
  * @param waitsAtSource whether the outage is that of the source broker's link, so that the backlog waits there
+ * @param traits what else is unusual about the traffic or the remote
  */
 record TwinScenario(
         Topics topics,
@@ -29,7 +32,21 @@ record TwinScenario(
         boolean byMaxAge,
         int lateSeconds,
         int subscriberRate,
-        boolean waitsAtSource) {
+        boolean waitsAtSource,
+        Set<Trait> traits) {
+
+    enum Trait {
+        /** Two of three messages have QoS 0. */
+        MOSTLY_QOS_0,
+        /** A second subscriber is offline. Its session has room for all QoS 1 messages, and for no further one. */
+        OFFLINE_SESSION,
+        /** From the first outage on, only a rule takes the messages, and the remote reports no subscriber. */
+        RULE,
+        /** One message takes the link five seconds. */
+        LARGE_MESSAGE,
+        /** Only every hundredth message has the lifetime. */
+        FEW_EXPIRE
+    }
 
     enum Topics {
         FIXED,
@@ -50,7 +67,7 @@ record TwinScenario(
     }
 
     static TwinScenario outage(int perSecond, int seconds) {
-        return new TwinScenario(Topics.FIXED, 4, 1, perSecond, 0, seconds, 80, 1, 0, false, 0, 0, false);
+        return new TwinScenario(Topics.FIXED, 4, 1, perSecond, 0, seconds, 80, 1, 0, false, 0, 0, false, Set.of());
     }
 
     static TwinScenario random(long seed) {
@@ -63,12 +80,21 @@ record TwinScenario(
                 .qos(oneOf(random, 0, 1, 1))
                 .burst(oneOf(random, 0, 0, 2_500));
         int lifetime = plain.downSeconds + oneOf(random, -5, 10, 15);
-        return switch (random.nextInt(6)) {
-            case 0 -> plain.qos(1).seldomUp(8, oneOf(random, 72, 110), 7);
+        return switch (random.nextInt(10)) {
+            case 0 -> plain.qos(1).perSecond(oneOf(random, 1, 4, 8)).seldomUp(8, oneOf(random, 72, 110), 7);
             case 1 -> plain.burst(5_000).lifetime(lifetime, random.nextBoolean());
             case 2 -> plain.late(oneOf(random, 3, 20, 70));
             case 3 -> plain.late(oneOf(random, 3, 20)).lifetime(lifetime, random.nextBoolean());
             case 4 -> plain.slow(oneOf(random, 100, 400));
+            case 5 -> plain.qos(1).having(Trait.MOSTLY_QOS_0, Trait.OFFLINE_SESSION);
+            case 6 ->
+                plain.qos(1).perSecond(1).seldomUp(10, 10, oneOf(random, 1, 20)).having(Trait.RULE);
+            case 7 -> plain.late(oneOf(random, 0, 20)).having(Trait.LARGE_MESSAGE);
+            case 8 ->
+                plain.burst(5_000)
+                        .lifetime(lifetime, false)
+                        .slow(oneOf(random, 0, 250))
+                        .having(Trait.FEW_EXPIRE);
             default -> plain.qos(1).slow(400).atSource();
         };
     }
@@ -93,6 +119,10 @@ record TwinScenario(
         return with(Map.of("qos", value));
     }
 
+    TwinScenario perSecond(int value) {
+        return with(Map.of("perSecond", value));
+    }
+
     TwinScenario burst(int value) {
         return with(Map.of("burst", value));
     }
@@ -115,6 +145,22 @@ record TwinScenario(
 
     TwinScenario atSource() {
         return with(Map.of("waitsAtSource", true));
+    }
+
+    TwinScenario having(Trait... values) {
+        return with(Map.of("traits", new TreeSet<>(List.of(values))));
+    }
+
+    boolean has(Trait trait) {
+        return traits.contains(trait);
+    }
+
+    int qosOf(int number) {
+        return has(Trait.MOSTLY_QOS_0) && number % 3 != 0 ? 0 : qos;
+    }
+
+    boolean expires(int number) {
+        return lifetimeSeconds > 0 && (!has(Trait.FEW_EXPIRE) || number % 100 == 99);
     }
 
     /** Messages with the same result must keep their order. It is written apart from the product's definition. */

@@ -8,12 +8,10 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
-import dev.mqttdq.store.BacklogExpiry;
 import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
-import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -311,21 +309,8 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
-    public CompletableFuture<BacklogExpiry> scan(Overtaking overtaking) {
-        return CompletableFuture.completedFuture(BacklogExpiry.NEVER);
-    }
-
-    @Override
-    public void endScan() {}
-
-    @Override
-    public void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+    public void pollNewest(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
         // No message goes ahead.
-    }
-
-    @Override
-    public CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes) {
-        return CompletableFuture.completedFuture(List.of());
     }
 
     @Override

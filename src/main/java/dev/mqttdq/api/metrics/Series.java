@@ -197,7 +197,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     bridge -> bridge.counts().noSubscribers()),
             BRIDGE.series(
                     "mqtt_dq_bridge_sent_first_total",
-                    "Messages that went ahead of an older backlog, as a rare topic or with live_first",
+                    "Messages that live_first has sent ahead of a backlog",
                     bridge -> bridge.counts().sentFirst()),
             BRIDGE.series(
                     "mqtt_dq_bridge_rtt_seconds",

@@ -20,7 +20,8 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param noSubscribers Published messages that the remote accepted with the MQTT 5 reason code "No matching
  *     subscribers"
  * @param setAside Messages that are now in the queues which were set aside by disabling the bridge
- * @param sentFirst Messages that went ahead of an older backlog, as a rare topic or with live_first
+ * @param sentFirst Messages that live_first has sent ahead of a backlog
+ * @param sentFirstInDrain The same, counted only for the current backlog
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record MessageCounts(
@@ -33,9 +34,10 @@ public record MessageCounts(
         long arrivalFieldSkipped,
         long noSubscribers,
         long setAside,
-        long sentFirst) {
+        long sentFirst,
+        long sentFirstInDrain) {
 
-    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0, 0);
+    public static final MessageCounts NONE = new MessageCounts(0, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0, 0, 0);
 
     public MessageCounts {
         dropByReason = occurred(dropByReason);
@@ -59,7 +61,8 @@ public record MessageCounts(
                 arrivalFieldSkipped + other.arrivalFieldSkipped,
                 noSubscribers + other.noSubscribers,
                 setAside + other.setAside,
-                sentFirst + other.sentFirst);
+                sentFirst + other.sentFirst,
+                sentFirstInDrain + other.sentFirstInDrain);
     }
 
     static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others) {

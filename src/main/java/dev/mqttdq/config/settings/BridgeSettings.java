@@ -74,14 +74,15 @@ import org.springframework.boot.context.properties.bind.Name;
  *     unlimited, and only poison and undeliverable messages are dead-lettered.
  * @param subscriberWait Seconds after a connect during which a QoS 1 message is retried if the remote reports that it
  *     has no matching subscribers. Requires MQTT 5. {@code auto} waits 120 seconds, and only for a topic that had a
- *     subscriber before or is expected to have one; it can raise QoS 0 to QoS 1. 0 does not wait.
+ *     subscriber before or is expected to have one. It does not wait with a {@code deadline} or an EMQX profile. 0
+ *     never waits.
  * @param ackTimeout Acknowledgement timeout in seconds, after which the bridge reconnects. Transfer time of large
  *     messages is not counted.
  * @param hangUpTimeout Seconds for which a message is retried while the remote closes the connection on it, or only its
  *     batch gets no receipt. It is then dead-lettered ({@code hung_up}). 0 retries for ever.
  * @param maxPublishRate Maximum messages per second that the bridge publishes; 0 for no limit. 0.5 is one message every
  *     two seconds. {@code auto} limits only a backlog, to twice the input rate and at least 200. It sends
- *     faster if messages would expire, or the link is seldom up.
+ *     faster on a link that is seldom up, and does not limit messages that are about to expire.
  * @param liveFirst Whether each new message is sent at once during a drain, while the backlog follows. This gives up
  *     the order per topic, except for retained and Sparkplug messages.
  * @param topicInterval Keeps one message per topic and interval of arrival times, in milliseconds. The latest message
@@ -285,17 +286,6 @@ public record BridgeSettings(
         return maxPublishRate < 0 && !batch.isEnabled() && !hasDeadline();
     }
 
-    /** Whether the messages of rare topics overtake a long backlog. Thinning needs to see it in order. */
-    public boolean sendsRareTopicsFirst() {
-        boolean thins = !topicInterval.isZero() || queue.keep() == StorageSettings.Keep.LATEST;
-        return !thins && !OrderKey.coversAllTopics(bufferPoolSize);
-    }
-
-    /** Whether a QoS 0 message may be sent with QoS 1, to find out whether it has a subscriber. */
-    public boolean mayRaiseQosForSubscribers() {
-        return remoteQos.equals(QosRule.KEEP) && !remote.isLocal();
-    }
-
     /** The limit on all messages; 0 for none, also with {@code auto}. */
     public double fixedPublishRate() {
         return Math.max(0, maxPublishRate);
@@ -304,6 +294,20 @@ public record BridgeSettings(
     /** Whether only the topics that had a subscriber before wait for one. */
     public boolean hasAutoSubscriberWait() {
         return subscriberWait.isNegative();
+    }
+
+    /**
+     * How long messages wait for a subscriber after a connect. EMQX also reports no subscriber for a message that a
+     * rule has processed, so each retry would run that rule again. With a deadline, the pauses between the retries
+     * would make timely messages late.
+     */
+    public Duration effectiveSubscriberWait() {
+        if (!hasAutoSubscriberWait()) {
+            return subscriberWait;
+        }
+        Profile profile = remote.profile();
+        boolean isEmqx = profile != null && profile.isEmqx();
+        return isEmqx || hasDeadline() ? Duration.ZERO : Duration.ofMinutes(2);
     }
 
     /** Whether the settings select topics that begin with Sparkplug's namespace, or name it after a prefix. */

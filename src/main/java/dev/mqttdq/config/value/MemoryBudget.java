@@ -68,11 +68,6 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes / 4 / 112;
     }
 
-    /** The bytes with which all partitions count the topics of their backlogs. */
-    public long scanBytes() {
-        return heapBytes / 24;
-    }
-
     /** How many users a password file may have. Each takes about 330 bytes, and twice that while all are replaced. */
     public int passwordFileUsers() {
         return (int) (heapBytes / 2_048);

@@ -266,7 +266,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
             drop(delivery, deadLetter, String.valueOf(cause.getMessage()));
             resendAfter(Duration.ZERO);
         } else {
-            rejection = outcomes().rejected(topic, refusals.failuresInARow(), cause);
+            rejection = new DeliveryProblem(
+                    DeliveryProblem.Cause.REJECTED, outcomes().rejected(topic, refusals.failuresInARow(), cause));
             // A half may well be accepted, so only a batch that cannot be split any further backs off.
             resendAfter(
                     batch.messages() > 1

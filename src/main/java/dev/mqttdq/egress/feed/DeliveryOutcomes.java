@@ -3,7 +3,6 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.store.DropReason;
@@ -43,7 +42,7 @@ public final class DeliveryOutcomes {
         if (feed.isAheadOfHistory(stored)) {
             context.sending().sentFirst().increment();
         }
-        feed.endRejection(stored);
+        feed.holds().retryEnded(stored);
         feed.settle(stored, Settlement.PUBLISHED);
         context.sending().delivered().accept(stored, how);
         context.sending()
@@ -53,14 +52,12 @@ public final class DeliveryOutcomes {
                         Duration.ofNanos(context.runtime().loop().nanoTime() - sentAtNanos));
     }
 
-    /** The remote has rejected a message, which will be retried. Returns the problem to show if that repeats. */
-    public DeliveryProblem rejected(String remoteTopic, int attempt, RemoteException cause) {
+    /** Counts and logs a rejection that is retried. Returns its description. */
+    public String rejected(String remoteTopic, int attempt, RemoteException cause) {
         countRetries(cause.reason(), 1);
         String event = "a message for " + Printable.of(remoteTopic) + " was " + cause.getMessage();
         context.refusals().warn(log, "{}: {} (attempt {}); retrying", bridge, event, attempt);
-        boolean noSubscribers = cause.code() == ReasonCodes.NO_MATCHING_SUBSCRIBERS;
-        return new DeliveryProblem(
-                noSubscribers ? DeliveryProblem.Cause.NO_SUBSCRIBERS : DeliveryProblem.Cause.REJECTED, event);
+        return event;
     }
 
     /** Counts delivered messages that the remote has passed on to nobody. */
@@ -97,8 +94,7 @@ public final class DeliveryOutcomes {
                         "{}: cannot send {}; it stays queued, because the dead letters are nearly full",
                         bridge,
                         event);
-        feed.parkUnsendable(
-                stored, INVALID_TOPIC_DELAY, new DeliveryProblem(DeliveryProblem.Cause.INVALID_TOPIC, event));
+        feed.parkUnsendable(stored, INVALID_TOPIC_DELAY, event);
         return true;
     }
 
@@ -110,7 +106,7 @@ public final class DeliveryOutcomes {
             return;
         }
         if (attempts > 0) {
-            feed.endRejection(stored);
+            feed.holds().retryEnded(stored);
         }
 
         ApplicationMessage message = stored.message();

@@ -2,11 +2,8 @@ package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
-import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
-import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
-import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.Append;
@@ -14,31 +11,22 @@ import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
-import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * The topics of a partition that wait for a retry, a subscriber or a former partition, while other topics
- * continue. Only offsets are kept; the messages are read again, in order, when their topic resumes. Belongs to the
- * connector's loop.
- *
- * <p>The topics of a Sparkplug edge node are parked as one. A single partition is not parked as a whole, although it
- * has one order key: a denied topic would stop all others.
+ * Sets aside the messages of the topics that have a {@link Hold}, while the other topics of the partition continue. Only
+ * offsets are kept; the messages are read again, in order, when their topic resumes. The topics of a Sparkplug edge
+ * node are parked as one. Belongs to the connector's loop.
  *
  * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store,
  * and recalled once the parked messages of the topic are settled.
@@ -62,19 +50,12 @@ final class ParkedTopics {
     private final ReadAheadMemory memory;
     private final AttemptHistory attempts;
     private final Set<Long> inflight;
-    private final Predicate<String> heldBack;
-    private final TopicIntervals retainedIntervals = new TopicIntervals();
+    private final Holds holds;
+    private final ReadAhead readAhead;
     private final Map<String, Parked> parked = new HashMap<>();
-    private final Deque<StoredMessage> ready = new ArrayDeque<>();
 
     /** Topics that resume as soon as there is memory for their messages. */
     private final Set<Parked> due = new LinkedHashSet<>();
-
-    /**
-     * The topics that are parked after a {@link HangUp}, and wait for a retry slot. Each key is the task that resumes
-     * one topic.
-     */
-    private final Map<Runnable, HangUp> awaitingSlot = new LinkedHashMap<>();
 
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
@@ -87,15 +68,12 @@ final class ParkedTopics {
 
     private int parkedCount;
 
-    /** Messages that are being read again or are {@link #ready}. */
-    private int fetched;
+    /** The number of messages that are being read again. */
+    private int fetching;
 
     private int generation;
 
-    /**
-     * @param inflight a live view of the offsets in flight
-     * @param heldBack whether a former partition still has messages of a topic
-     */
+    /** @param inflight a live view of the offsets in flight */
     ParkedTopics(
             PartitionQueue queue,
             SerialLoop loop,
@@ -104,8 +82,10 @@ final class ParkedTopics {
             ReadAheadMemory memory,
             AttemptHistory attempts,
             Set<Long> inflight,
-            Predicate<String> heldBack) {
-        this.heldBack = heldBack;
+            Holds holds,
+            ReadAhead readAhead) {
+        this.holds = holds;
+        this.readAhead = readAhead;
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;
@@ -126,65 +106,32 @@ final class ParkedTopics {
     }
 
     int size() {
-        return waiting() + fetched;
+        return waiting() + fetching;
     }
 
     boolean contains(String topic) {
         return parked.containsKey(topic);
     }
 
-    Map<Runnable, HangUp> awaitingSlot() {
-        return awaitingSlot;
-    }
-
-    /** The topic's next message needs a new retry slot. */
-    void endSlot(String topic) {
+    /** Whether the topic has a parked message, and none is being retried. */
+    boolean isRetryable(String topic) {
         Parked blocked = parked.get(topic);
-        if (blocked != null) {
-            blocked.hasSlot = false;
-            blocked.endRound();
-        }
-    }
-
-    boolean hasReady() {
-        return !ready.isEmpty();
+        return blocked != null && !blocked.waiting.isEmpty() && blocked.inRound.isEmpty();
     }
 
     boolean isEmpty() {
         return parked.isEmpty();
     }
 
-    /** Ends all back-offs. */
-    void endDelays() {
-        List.copyOf(parked.values()).forEach(Parked::endDelay);
-    }
-
-    void endDelay(String topic) {
+    /** Sends the topic's messages again, unless it still has a hold. */
+    void resume(String topic) {
         Parked blocked = parked.get(topic);
         if (blocked != null) {
-            blocked.endDelay();
+            blocked.resume();
         }
     }
 
-    void resumeHeldBack() {
-        parked.values().stream().filter(topic -> topic.awaitsFormer).toList().forEach(Parked::resume);
-    }
-
-    /** The next message of a resumed topic, or null. */
-    @Nullable
-    StoredMessage poll() {
-        for (StoredMessage resumed; (resumed = ready.poll()) != null; ) {
-            fetched--;
-            long nanos = untilRetainable(resumed);
-            if (nanos <= 0) {
-                return resumed;
-            }
-            park(resumed, Duration.ofNanos(nanos));
-        }
-        return null;
-    }
-
-    /** Parks a message that may not be sent yet, and returns whether it did. */
+    /** Parks a message if its topic waits or has earlier messages parked, and returns whether it did. */
     boolean parkIfBlocked(StoredMessage message) {
         String topic = keyOf(message);
         Parked blocked = parked.get(topic);
@@ -198,15 +145,9 @@ final class ParkedTopics {
             }
             return true;
         }
-        long nanos = attempts.untilRetry(message.offset(), loop.nanoTime());
-        // A suspect skips the retained interval, which its own failed attempt has started. Parking would clear the
-        // suspicion, and the message would never be sent alone.
-        if (!attempts.isSuspect(message.offset())) {
-            nanos = Math.max(nanos, untilRetainable(message));
-        }
-        boolean waits = nanos > 0 || attempts.hangUps().containsKey(topic) || heldBack.test(topic);
+        boolean waits = holds.isWaiting(topic);
         if (waits) {
-            park(message, Duration.ofNanos(Math.max(0, nanos)));
+            park(message);
         }
         return waits;
     }
@@ -229,11 +170,12 @@ final class ParkedTopics {
         }
     }
 
-    void park(StoredMessage message, Duration delay) {
+    /** Parks a message whose topic waits. It ends the topic's round. */
+    void park(StoredMessage message) {
         recordIfReplacingNone(message);
         int weight = message.message().weight();
         memory.release(weight);
-        parked.computeIfAbsent(keyOf(message), Parked::new).parkFor(message.offset(), weight, delay);
+        parked.computeIfAbsent(keyOf(message), Parked::new).park(message.offset(), weight);
     }
 
     /** Takes back a parked message, so that the caller can settle it. Returns false if it is not parked. */
@@ -245,26 +187,6 @@ final class ParkedTopics {
         parkedCount--;
         memory.add(message.message().weight());
         return true;
-    }
-
-    void startRetainedInterval(StoredMessage sent, long nowNanos) {
-        Duration interval = retainedInterval(sent);
-        if (!interval.isZero()) {
-            retainedIntervals.sent(sent.message().topic(), interval, nowNanos);
-        }
-    }
-
-    /** Zero unless the message is retained, and the remote's profile spaces the retained messages of a topic. */
-    private Duration retainedInterval(StoredMessage stored) {
-        BridgeSettings bridge = settings.get();
-        Profile profile = bridge.remote().profile();
-        return profile != null && bridge.retainsAtRemote(stored.message()) && !Append.isReplayed(stored.key())
-                ? profile.retainedTopicInterval()
-                : Duration.ZERO;
-    }
-
-    private long untilRetainable(StoredMessage stored) {
-        return retainedIntervals.remaining(stored.message().topic(), retainedInterval(stored), loop.nanoTime());
     }
 
     /** A message no longer blocks its topic. */
@@ -294,10 +216,9 @@ final class ParkedTopics {
      * Frees the topics that have only deferred messages left, and has the store dispatch those again. No poll may be
      * open.
      *
-     * @param readAhead loses the messages of these topics, which must follow the deferred ones
      * @param deferOthers defers the messages that another stage holds of the topics
      */
-    void recall(ReadAhead readAhead, Consumer<Set<String>> deferOthers) {
+    void recall(Consumer<Set<String>> deferOthers) {
         Set<String> topics = new HashSet<>();
         long from = NOT_DEFERRED;
         for (Parked free : recallable) {
@@ -307,8 +228,13 @@ final class ParkedTopics {
         }
         recallable.clear();
         deferOthers.accept(topics);
-        List<StoredMessage> later = new ArrayList<>();
-        readAhead.remove(message -> topics.contains(keyOf(message)), later::add);
+        // The messages of these topics that are read already must follow the deferred ones.
+        Predicate<StoredMessage> isLater = message -> topics.contains(keyOf(message));
+        List<StoredMessage> later = Stream.concat(readAhead.history.stream(), readAhead.live.stream())
+                .filter(isLater)
+                .toList();
+        readAhead.history.removeIf(isLater);
+        readAhead.live.removeIf(isLater);
         for (StoredMessage message : later) {
             memory.release(message.message().weight());
             queue.defer(message.offset());
@@ -320,16 +246,12 @@ final class ParkedTopics {
     /** Forgets all messages and ignores pending reads. */
     void clear() {
         generation++;
-        ready.clear();
-        // The timer of a wait for a subscriber would otherwise keep its topic in memory.
-        parked.values().forEach(Parked::cancelTimer);
         parked.clear();
         due.clear();
-        awaitingSlot.clear();
         replacingNone.clear();
         recallable.clear();
         parkedCount = 0;
-        fetched = 0;
+        fetching = 0;
     }
 
     /**
@@ -345,14 +267,9 @@ final class ParkedTopics {
         private final Map<Long, Integer> inRound = new HashMap<>();
 
         private final int createdIn = generation;
-        /** Ends the delay during which the topic is not sent; null if there is no delay. */
-        private @Nullable Future<?> timer;
         /** All messages of the topic from this offset on are deferred. */
         private long deferredFrom = NOT_DEFERRED;
 
-        private final Runnable slot = this::useSlot;
-        private boolean hasSlot;
-        private boolean awaitsFormer;
         private int round;
         private int batch = 1;
 
@@ -394,32 +311,11 @@ final class ParkedTopics {
             }
         }
 
-        void parkFor(long offset, int weight, Duration delay) {
+        void park(long offset, int weight) {
             recallable.remove(this);
             inRound.remove(offset);
             add(offset, weight);
             endRound();
-            if (timer == null) {
-                timer = loop.schedule(delay, this::wakeUp);
-            }
-        }
-
-        private void wakeUp() {
-            timer = null;
-            resume();
-        }
-
-        void endDelay() {
-            if (timer != null) {
-                cancelTimer();
-                wakeUp();
-            }
-        }
-
-        void cancelTimer() {
-            if (timer != null) {
-                timer.cancel(false);
-            }
         }
 
         private void endRound() {
@@ -430,11 +326,12 @@ final class ParkedTopics {
                 return;
             }
             inRound.forEach((offset, weight) -> {
-                fetched--;
                 memory.release(weight);
                 add(offset, weight);
             });
-            ready.removeIf(message -> inRound.containsKey(message.offset()));
+            int read = readAhead.resumed.size();
+            readAhead.resumed.removeIf(message -> inRound.containsKey(message.offset()));
+            fetching -= inRound.size() - (read - readAhead.resumed.size());
             inRound.clear();
         }
 
@@ -448,35 +345,25 @@ final class ParkedTopics {
 
         /** Begins a round, or unparks the topic if no message is left. */
         private void resume() {
-            if (timer != null || createdIn != generation || !inRound.isEmpty()) {
+            if (createdIn != generation || !inRound.isEmpty()) {
                 return;
             }
             keepLast();
-            HangUp hangUp = attempts.hangUps().get(topic);
-            awaitsFormer = heldBack.test(topic);
-            if (awaitsFormer) {
-                return;
-            }
             if (waiting.isEmpty() && deferredFrom != NOT_DEFERRED) {
                 recallable.add(this);
             } else if (waiting.isEmpty()) {
                 parked.remove(topic);
-            } else if (hangUp != null && !hasSlot) {
-                awaitingSlot.put(slot, hangUp);
-            } else {
+            } else if (!holds.isWaiting(topic)) {
                 due.add(this);
                 fetchDue();
             }
         }
 
-        private void useSlot() {
-            awaitingSlot.remove(slot);
-            hasSlot = true;
-            resume();
-        }
-
         void fetch() {
-            while (timer == null && inRound.size() < batch && !waiting.isEmpty() && memory.available() > 0) {
+            if (holds.isWaiting(topic)) {
+                return;
+            }
+            while (inRound.size() < batch && !waiting.isEmpty() && memory.available() > 0) {
                 if (!memory.reserve(waiting.firstEntry().getValue())) {
                     due.add(this);
                     return;
@@ -484,7 +371,7 @@ final class ParkedTopics {
                 Map.Entry<Long, Integer> first = waiting.pollFirstEntry();
                 long offset = first.getKey();
                 parkedCount--;
-                fetched++;
+                fetching++;
                 memory.add(first.getValue());
                 inRound.put(offset, first.getValue());
                 int requested = round;
@@ -496,14 +383,14 @@ final class ParkedTopics {
             if (createdIn != generation || requested != round) {
                 return;
             }
+            fetching--;
             if (messages.isEmpty()) {
                 // The store has dropped it in the meantime, and reports that in no other way.
-                fetched--;
                 memory.release(inRound.getOrDefault(offset, 0));
                 attempts.forget(offset);
                 removed(offset);
             } else {
-                ready.addAll(messages);
+                readAhead.resumed.addAll(messages);
             }
             wakeUp.run();
         }

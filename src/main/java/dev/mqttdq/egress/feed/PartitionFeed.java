@@ -4,14 +4,16 @@ import static dev.mqttdq.egress.feed.ParkedTopics.keyOf;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
+import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.HeapShare;
+import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.Settlement;
@@ -19,9 +21,10 @@ import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,15 +32,15 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
  * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
- * except those of {@link ArrivalIntervals} and {@link ParkedTopics}, and those that the store sends
- * {@linkplain PartitionQueue#pollAhead ahead}. The disk is the source of truth: {@link #rewind} discards everything
- * held here.
+ * except those that wait in {@link ArrivalIntervals} or for a {@link Hold}, and new ones with {@code live_first}. The
+ * disk is the source of truth: {@link #rewind} returns the messages that are held here.
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.
@@ -59,24 +62,14 @@ public final class PartitionFeed {
      */
     private static final double NEARLY_FULL = 0.98;
 
-    /** Limits the tracked topics. The status names only one, and each retry reports its topic again. */
-    private static final int MAX_REJECTIONS = 32;
+    /** The invalid topics that are retried at a time, when parked messages are about to stop the reading. */
+    private static final int RETRIED_INVALID_TOPICS = 16;
 
     /** With larger reads, messages would wait until they outlive the young generation, and cause full collections. */
     private static final int READ_BYTES = 256 << 10;
 
-    /** The most messages that go ahead in one read. Further ones stay on disk, where newer ones can replace them. */
-    private static final int AHEAD_BATCH = 16;
-
-    /** The next such read waits until fewer are left, because a new message cannot overtake those that are read. */
-    private static final int AHEAD_RESERVE = 4;
-
-    /** Longer than any wait for a subscriber, whose end resumes the topic. */
-    private static final Duration UNTIL_RESUMED = Duration.ofDays(365);
-
-    /** @param problem null until a retry is rejected too, because a single rejection may be a brief overload */
-    private record Rejection(
-            long offset, long sinceNanos, @Nullable DeliveryProblem problem) {}
+    /** New messages are read in small portions, because a newer one cannot overtake those that are read. */
+    private static final int LIVE_BATCH = 8;
 
     private final PartitionQueue queue;
     private final SerialLoop loop;
@@ -84,14 +77,15 @@ public final class PartitionFeed {
     private final Supplier<BridgeSettings> settings;
     private final ReadAheadMemory memory;
     private final ParkedTopics parked;
+    private final Holds holds;
     private final ArrivalIntervals thinning = new ArrivalIntervals(this::dropThinned, this::sendThinned);
 
     // The state that survives a rewind.
     private final AttemptHistory attempts = new AttemptHistory();
     /** The weight of each message whose dead letter is being written, by offset. */
     private final Map<Long, Integer> deadLettering = new HashMap<>();
-    /** The topics that the remote has rejected. */
-    private final Map<String, Rejection> rejections = new LinkedHashMap<>();
+
+    private final TopicIntervals retainedIntervals = new TopicIntervals();
 
     /** The lowest offset that the current settings cannot send. */
     private long firstUnsendable = Long.MAX_VALUE;
@@ -109,12 +103,12 @@ public final class PartitionFeed {
     /** Increases with each rewind, so that the results of earlier reads are ignored. */
     private int generation;
 
-    private long settledCount;
-
     // The state that a rewind resets.
-    private final ReadAhead readAhead = new ReadAhead();
-    /** The offsets of the messages that stay dispatched until the next rewind; see {@link #withhold}. */
+    private final ReadAhead readAhead = new ReadAhead(attempts);
+    /** The offsets of the messages that were sent before a hold stopped the partition. A rewind makes them due again. */
     private final Set<Long> withheld = new HashSet<>();
+    /** The new messages that a close has interrupted. They stay in memory at the next rewind, to go first again. */
+    private final List<StoredMessage> interruptedLive = new ArrayList<>();
     /** The offsets of the messages in flight, in the order of sending. */
     final Set<Long> inflight = new LinkedHashSet<>();
     /** Acknowledged offsets that have not been reported to the store yet. */
@@ -128,8 +122,11 @@ public final class PartitionFeed {
     private long recentWeight = 1;
 
     private boolean polling;
-    private boolean pollingAhead;
-    private boolean recalling;
+    private boolean pollingLive;
+    private boolean withdrawingPolls;
+
+    /** Whether the history is old, so that new messages go first. Only {@code live_first} sets it. */
+    private boolean draining;
 
     /** @param wakeUp runs on the loop when there is something new to send */
     public PartitionFeed(
@@ -143,7 +140,25 @@ public final class PartitionFeed {
         this.wakeUp = wakeUp;
         this.settings = settings;
         memory = new ReadAheadMemory(share, () -> settings.get().bufferPoolSize(), loop, wakeUp);
-        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, this::isHeldBack);
+        holds = new Holds(loop, this::stopsPartition, this::resume);
+        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, holds, readAhead);
+    }
+
+    /** Batches keep the order of a whole partition, so any hold stops them. */
+    private boolean stopsPartition(Hold why) {
+        return settings.get().batch().isEnabled() || (ordersAllTopics && why.scope == Hold.Scope.ORDER_KEY);
+    }
+
+    private void resume(String key) {
+        if (key.equals(OrderKey.ALL)) {
+            loop.execute(wakeUp);
+        } else {
+            parked.resume(key);
+        }
+    }
+
+    public Holds holds() {
+        return holds;
     }
 
     public PartitionQueue queue() {
@@ -157,15 +172,10 @@ public final class PartitionFeed {
         return this;
     }
 
-    /** Whether all messages share one order key. */
-    public boolean ordersAllTopics() {
-        return ordersAllTopics;
-    }
-
     void predecessorsChanged() {
         predecessors =
                 predecessors.stream().filter(former -> !former.hasEnded()).toList();
-        parked.resumeHeldBack();
+        holds.releaseIf(Hold.FORMER_PARTITION, (key, offset) -> key.equals(OrderKey.ALL) || !isHeldBack(key));
     }
 
     /** Whether a former partition may still have older messages of its topics. */
@@ -182,10 +192,14 @@ public final class PartitionFeed {
         return !predecessors.isEmpty() && !predecessors.stream().allMatch(FormerPartition::isListed);
     }
 
-    /** Batches keep the order of a whole partition, so a topic that is held back stops it. */
-    private boolean isHeadHeldBack() {
-        StoredMessage head = predecessors.isEmpty() ? null : readAhead.peek();
-        return head != null && settings.get().batch().isEnabled() && isHeldBack(keyOf(head));
+    /** Whether the whole partition has a hold. */
+    private boolean isStopped() {
+        return !withheld.isEmpty() || holds.isWaiting(OrderKey.ALL);
+    }
+
+    /** A partition that was stopped is retried with one message. */
+    private boolean maySend() {
+        return !isStopped() && (inflight.isEmpty() || !holds.contains(OrderKey.ALL));
     }
 
     /** The number of messages that are read but not sent. */
@@ -208,21 +222,6 @@ public final class PartitionFeed {
         return hasNext()
                 || (!awaitsPredecessors()
                         && (stored.buffered() > stored.deferred() || (requeued && stored.dispatched() > 0)));
-    }
-
-    /** The number of messages that are neither sent nor parked. */
-    public long unparked() {
-        PartitionSnapshot stored = queue.snapshot();
-        return readAhead.size() + stored.messages() - stored.inflight() - stored.deferred();
-    }
-
-    /** The number of messages that this feed has settled or has in flight. */
-    public long taken() {
-        return settledCount + inflight.size();
-    }
-
-    public boolean hasInflight() {
-        return !inflight.isEmpty();
     }
 
     /** Whether the partition has reached this part of its size limit. */
@@ -260,37 +259,34 @@ public final class PartitionFeed {
     }
 
     /**
-     * Retries the topics that are parked as invalid now. During a drain, the parking limit would be reached long before
+     * Retries topics that are parked as invalid now. During a drain, the parking limit would be reached long before
      * their delay ends and they are dead-lettered.
      */
     private void resumeUnsendableTopics() {
-        rejections.forEach((topic, rejection) -> {
-            if (rejection.problem != null && rejection.problem.cause() == DeliveryProblem.Cause.INVALID_TOPIC) {
-                parked.endDelay(topic);
-            }
-        });
+        holds.waiting(Hold.INVALID_TOPIC, RETRIED_INVALID_TOPICS)
+                .forEach(topic -> holds.retry(topic, Hold.INVALID_TOPIC));
     }
 
     /**
-     * Ends all delays, because new settings may have corrected the cause of a rejection, or shortened
-     * {@code topic_interval_ms}.
+     * Ends all delays, because new settings may have corrected the cause of a hold, or shortened
+     * {@code topic_interval_ms}. A topic that has hung up still needs its retry slot.
      */
     public void settingsChanged() {
-        rejections.clear();
         firstUnsendable = Long.MAX_VALUE;
         lastPublished = -1;
-        attempts.endBackOffs(loop.nanoTime());
         thinning.endAll();
-        parked.endDelays();
+        for (Hold why : holds.reasons()) {
+            holds.releaseIf(why, (key, offset) -> why != Hold.HUNG_UP);
+        }
     }
 
     public boolean hasNext() {
-        return parked.hasReady() || (!readAhead.isEmpty() && !isHeadHeldBack());
+        return !readAhead.isEmpty() && maySend();
     }
 
-    /** Whether a message is ready that goes ahead of the history. */
-    public boolean hasNextAhead() {
-        return readAhead.aheadSize() > 0;
+    /** Whether a new message is ready to go ahead of the history. */
+    public boolean hasNextLive() {
+        return !readAhead.live.isEmpty();
     }
 
     /**
@@ -337,12 +333,15 @@ public final class PartitionFeed {
 
     /** Reads ahead if less than a batch is ready and memory allows. */
     public void replenish(int batch) {
+        if (!withheld.isEmpty() && inflight.isEmpty()) {
+            rewind();
+        }
         if (willStopHealthyTopics() && isFull()) {
             resumeUnsendableTopics();
         }
         parked.fetchDue();
-        if (parked.needsRecall() && !recalling) {
-            beginRecall();
+        if (parked.needsRecall()) {
+            withdrawPolls();
         }
         poll(batch, memory.available());
     }
@@ -353,7 +352,7 @@ public final class PartitionFeed {
     }
 
     private void poll(int batch, long room) {
-        if (polling || readAhead.historySize() >= batch || !mayRead(room)) {
+        if (polling || readAhead.history.size() >= batch || !mayRead(room)) {
             return;
         }
         polling = true;
@@ -361,38 +360,53 @@ public final class PartitionFeed {
         queue.poll(batch, room, messages -> loop.execute(() -> polled(requested, messages)));
     }
 
-    /** Reads the messages that go ahead of the history. Call it before {@link #replenish}. */
-    public void replenishAhead() {
+    /**
+     * Reads the newest messages while the history is old. Call it before each turn of sending.
+     *
+     * @param isOld tests the next message of the history
+     */
+    public void replenishLive(Predicate<StoredMessage> isOld) {
+        StoredMessage oldest = readAhead.history.peek();
+        draining = oldest == null ? draining && hasUnparked() : isOld.test(oldest);
         long room = memory.available();
-        if (pollingAhead || readAhead.aheadSize() >= AHEAD_RESERVE || !mayRead(room)) {
-            return;
+        if (pollingLive && !draining) {
+            // Otherwise the open poll would reorder the next burst of live traffic.
+            withdrawPolls();
         }
-        pollingAhead = true;
-        int requested = generation;
-        queue.pollAhead(
-                AHEAD_BATCH,
-                Math.min(room, READ_BYTES),
-                messages -> loop.execute(() -> polledAhead(requested, messages)));
+        boolean needsMore = draining && readAhead.live.size() < LIVE_BATCH / 2;
+        if (needsMore && !pollingLive && mayRead(room)) {
+            pollingLive = true;
+            int requested = generation;
+            queue.pollNewest(
+                    LIVE_BATCH,
+                    Math.min(room, READ_BYTES),
+                    messages -> loop.execute(() -> polledLive(requested, messages)));
+        }
     }
 
     private boolean mayRead(long room) {
-        return !recalling && room > 0 && !isFull() && !awaitsPredecessors();
+        boolean mustWait = withdrawingPolls || isStopped() || awaitsPredecessors();
+        return !mustWait && room > 0 && !isFull();
     }
 
-    /** No poll may be open during a recall, or its result could overtake the recalled messages of a topic. */
-    private void beginRecall() {
-        recalling = true;
+    /**
+     * Withdraws the open polls, and then recalls deferred messages. The result of an open poll could overtake the
+     * recalled messages of a topic.
+     */
+    private void withdrawPolls() {
+        if (withdrawingPolls) {
+            return;
+        }
+        withdrawingPolls = true;
         int requested = generation;
         queue.withdrawPoll(() -> loop.execute(() -> {
             if (requested == generation) {
                 polling = false;
-                pollingAhead = false;
-                recalling = false;
+                pollingLive = false;
+                withdrawingPolls = false;
                 // The end of its interval must not let a message overtake the deferred ones.
-                parked.recall(
-                        readAhead,
-                        keys -> thinning.giveBack(
-                                topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
+                parked.recall(keys -> thinning.giveBack(
+                        topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
                 wakeUp.run();
             }
         }));
@@ -408,7 +422,7 @@ public final class PartitionFeed {
         }
         requeued = false;
         attempts.read(messages);
-        readAhead.addHistory(messages);
+        readAhead.history.addAll(messages);
         long bytes = weight(messages);
         memory.add(bytes);
         if (!messages.isEmpty()) {
@@ -417,18 +431,19 @@ public final class PartitionFeed {
         wakeUp.run();
     }
 
-    private void polledAhead(int requested, List<StoredMessage> messages) {
+    private void polledLive(int requested, List<StoredMessage> messages) {
         if (requested != generation) {
             return;
         }
-        pollingAhead = false;
-        // A message of a rare topic is small, and must not return to the store, where later ones could overtake it.
-        if (weight(messages) > Overtaking.MAX_RARE_BYTES && releaseIfTooLarge(messages)) {
+        pollingLive = false;
+        if (releaseIfTooLarge(messages)) {
             return;
         }
         attempts.readEarly(messages);
-        boolean liveFirst = settings.get().liveFirst();
-        readAhead.addAhead(messages, message -> !liveFirst || message.message().retain());
+        // The store returns the newest first. Messages that arrive together keep their order.
+        messages.stream()
+                .sorted(Comparator.comparingLong(StoredMessage::offset))
+                .forEach(readAhead.live::add);
         memory.add(weight(messages));
         wakeUp.run();
     }
@@ -455,39 +470,60 @@ public final class PartitionFeed {
         return next(false);
     }
 
-    /** @param alternates whether the history gets every second turn beside the messages that go ahead */
+    /** @param alternates whether the history gets every second turn beside new messages */
     public @Nullable StoredMessage next(boolean alternates) {
-        StoredMessage message = parked.poll();
-        if (message == null && !isHeadHeldBack()) {
-            while ((message = pollReadAhead(alternates)) != null && (thin(message) || parked.parkIfBlocked(message))) {
-                attempts.clearSuspect(message.offset());
+        while (hasNext()) {
+            Deque<StoredMessage> line = readAhead.nextLine(alternates);
+            StoredMessage message = line.element();
+            boolean isResumed = line.equals(readAhead.resumed);
+            if (isResumed || parked.isEmpty() || !parked.contains(keyOf(message))) {
+                holdIfEarly(message);
             }
-            if (message != null && !attempts.wasReadEarly(message.offset())) {
-                lastOffset = message.offset();
+            if (isStopped()) {
+                return null;
+            }
+            readAhead.take(line);
+            if (isResumed && holds.isWaiting(keyOf(message))) {
+                parked.park(message);
+            } else if (!isResumed && (thin(message) || parked.parkIfBlocked(message))) {
+                attempts.clearSuspect(message.offset());
+            } else {
+                lastOffset = line.equals(readAhead.history) ? message.offset() : lastOffset;
+                return message;
             }
         }
-        return message;
+        return null;
     }
 
-    /**
-     * While there are suspects, every message is sent alone, so the messages that go ahead must not delay them.
-     * Suspects in the history go first. One that other messages have pushed back is no longer suspected.
-     */
-    private @Nullable StoredMessage pollReadAhead(boolean alternates) {
-        StoredMessage message = readAhead.poll(alternates, attempts::leadsToSuspect);
-        if (message == null || !attempts.hasSuspects()) {
-            return message;
+    /** Holds a message that must wait for a former partition, or for the interval between retained messages. */
+    private void holdIfEarly(StoredMessage message) {
+        if (hasPredecessors() && isHeldBack(keyOf(message))) {
+            holds.hold(message, Hold.FORMER_PARTITION);
         }
-        if (attempts.wasReadEarly(message.offset()) && !attempts.isSuspect(message.offset())) {
-            attempts.clearDistantSuspects(readAhead::isAhead);
+        Duration interval = retainedInterval(message);
+        // A suspect skips the interval, which its own failed attempt has started. Parking would clear the suspicion,
+        // and the message would never be sent alone.
+        if (!interval.isZero() && !attempts.isSuspect(message.offset())) {
+            long nanos = retainedIntervals.remaining(message.message().topic(), interval, loop.nanoTime());
+            if (nanos > 0) {
+                holds.hold(message, Hold.RETAINED_INTERVAL, Duration.ofNanos(nanos));
+            }
         }
-        return message;
+    }
+
+    /** Zero unless the message is retained, and the remote's profile spaces the retained messages of a topic. */
+    private Duration retainedInterval(StoredMessage stored) {
+        BridgeSettings bridge = settings.get();
+        Profile profile = bridge.remote().profile();
+        if (profile == null || !bridge.retainsAtRemote(stored.message()) || Append.isReplayed(stored.key())) {
+            return Duration.ZERO;
+        }
+        return profile.retainedTopicInterval();
     }
 
     /** Whether an unsettled message has gone ahead of older ones that are still queued. */
     boolean isAheadOfHistory(StoredMessage message) {
-        StoredMessage history = attempts.wasReadEarly(message.offset()) ? readAhead.peek() : null;
-        return history != null && history.offset() < message.offset();
+        return draining && attempts.wasReadEarly(message.offset());
     }
 
     /** The last hang-up on the message's topic; null if there was none, or the remote has responded since. */
@@ -498,7 +534,7 @@ public final class PartitionFeed {
     /** Records a hang-up on the message's topic. Call it before the message's delivery completes. */
     public void hungUp(StoredMessage message, HangUp hangUp) {
         attempts.hangUps().put(keyOf(message), hangUp);
-        parked.endSlot(keyOf(message));
+        holds.hold(message, Hold.HUNG_UP);
     }
 
     /** Whether the message is a suspect whose topic has not hung up. */
@@ -509,11 +545,12 @@ public final class PartitionFeed {
     /** Parks the topic of a message that was not sent, as if it had hung up. */
     public void parkSuspect(StoredMessage message, HangUp untested) {
         hungUp(message, untested);
-        park(message, Duration.ZERO);
+        takeBack(message);
     }
 
     /** The remote has responded to the message. Returns the hang-up that this ends, or null. */
     public @Nullable HangUp responded(StoredMessage message) {
+        holds.release(keyOf(message), Hold.HUNG_UP);
         return attempts.hangUps().remove(keyOf(message));
     }
 
@@ -521,9 +558,18 @@ public final class PartitionFeed {
         return attempts.hangUps().values();
     }
 
-    /** The parked topics that wait for the {@code RetrySlots}. Running a key resumes its topic. */
-    public Map<Runnable, HangUp> awaitingSlot() {
-        return parked.awaitingSlot();
+    /** Adds the topics that wait only for the {@code RetrySlots}. Running a key retries its topic. */
+    public void addAwaitingSlot(Map<Runnable, HangUp> awaiting) {
+        attempts.hangUps().forEach((topic, hangUp) -> {
+            if (parked.isRetryable(topic) && holds.of(topic).equals(Set.of(Hold.HUNG_UP))) {
+                awaiting.put(() -> holds.retry(topic, Hold.HUNG_UP), hangUp);
+            }
+        });
+    }
+
+    /** Whether a retry of this held key would send a message. After a rewind, its messages must be read first. */
+    public boolean isRetryable(String key) {
+        return key.equals(OrderKey.ALL) ? holds.isWaiting(key) : parked.isRetryable(key);
     }
 
     public AttemptHistory.Failures failures(StoredMessage message) {
@@ -532,7 +578,7 @@ public final class PartitionFeed {
 
     /** Counts a close against a message in flight, and returns its count. */
     public int countClose(StoredMessage message) {
-        return attempts.countClose(message.offset(), loop.nanoTime());
+        return attempts.countClose(message.offset());
     }
 
     public void clearSuspects() {
@@ -553,33 +599,24 @@ public final class PartitionFeed {
         return attempts.hasSuspects();
     }
 
-    /** Forgets the suspects, hang-ups and rejections whose messages have left the store in the meantime. */
+    /** Forgets the suspects, hang-ups and holds whose messages have left the store in the meantime. */
     public void forgetDropped() {
         boolean exhausted = inflight.isEmpty() && isExhausted();
         if (exhausted) {
             attempts.clearSuspects();
         }
-        BiPredicate<String, Long> gone =
-                (topic, offset) -> !parked.contains(topic) && (exhausted || lastOffset > offset);
+        BiPredicate<String, Long> gone = (key, offset) -> {
+            if (key.equals(OrderKey.ALL)) {
+                return hasPassed(offset);
+            }
+            return !parked.contains(key) && !inflight.contains(offset) && (exhausted || lastOffset > offset);
+        };
         attempts.hangUps()
                 .entrySet()
                 .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset()));
-        rejections
-                .entrySet()
-                .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset)
-                        && !inflight.contains(entry.getValue().offset)
-                        && !withheld.contains(entry.getValue().offset));
-    }
-
-    /** The problem lasts until the remote accepts a message of this topic, or the message leaves the queue. */
-    public void reportRejection(StoredMessage message, long sentAtNanos, DeliveryProblem problem) {
-        String topic = keyOf(message);
-        Rejection earlier = rejections.get(topic);
-        long sinceNanos = earlier == null ? loop.nanoTime() : earlier.sinceNanos;
-        // With keep = latest or an expiry, each retry of a topic can be the first attempt of a newer message.
-        boolean repeated = sentAtNanos - sinceNanos > 0 || failures(message).attempts() > 0;
-        if (earlier != null || rejections.size() < MAX_REJECTIONS) {
-            rejections.put(topic, new Rejection(message.offset(), sinceNanos, repeated ? problem : null));
+        holds.releaseIf(Hold.HUNG_UP, (topic, offset) -> !attempts.hangUps().containsKey(topic));
+        for (Hold why : holds.reasons()) {
+            holds.releaseIf(why, (key, offset) -> why != Hold.HUNG_UP && gone.test(key, offset));
         }
     }
 
@@ -587,34 +624,15 @@ public final class PartitionFeed {
      * Parks the topic of a message that cannot be sent with the current settings. Unlike a first rejection, this is
      * certain, so the problem is shown at once.
      */
-    public void parkUnsendable(StoredMessage message, Duration delay, DeliveryProblem problem) {
-        String topic = keyOf(message);
+    void parkUnsendable(StoredMessage message, Duration delay, String event) {
         if (firstUnsendable == Long.MAX_VALUE) {
             // After a start or an edit, the gaps may be at their limit already. Allow one more, because only the
             // delivery of a later message can show that other topics work. Reading adds no gap before then.
             gapLimit = Math.max(MAX_GAPS, queue.snapshot().gaps() + 1);
         }
         firstUnsendable = Math.min(firstUnsendable, message.offset());
-        // Invalid topics may use half of the entries. The rest is for topics that the remote rejects.
-        if (rejections.containsKey(topic) || rejections.size() < MAX_REJECTIONS / 2) {
-            rejections.put(topic, new Rejection(message.offset(), loop.nanoTime(), problem));
-        }
-        park(message, delay);
-    }
-
-    void endRejection(StoredMessage message) {
-        if (!rejections.isEmpty()) {
-            rejections.remove(keyOf(message));
-        }
-    }
-
-    /** The problem of a topic that the remote keeps rejecting, or else of an invalid one; null if there is none. */
-    public @Nullable DeliveryProblem rejection() {
-        DeliveryProblem found = null;
-        for (Rejection rejection : rejections.values()) {
-            found = DeliveryProblem.moreUrgent(found, rejection.problem);
-        }
-        return found;
+        hold(message, Hold.INVALID_TOPIC, delay);
+        holds.report(message, Hold.INVALID_TOPIC, event);
     }
 
     /** The result is counted only at the delivery, because a message can be prepared and sent several times. */
@@ -630,7 +648,10 @@ public final class PartitionFeed {
 
     public void sent(StoredMessage message) {
         Assert.state(inflight.add(message.offset()), "a message is in flight twice");
-        parked.startRetainedInterval(message, loop.nanoTime());
+        Duration interval = retainedInterval(message);
+        if (!interval.isZero()) {
+            retainedIntervals.sent(message.message().topic(), interval, loop.nanoTime());
+        }
     }
 
     /** Settles a message. The store learns of a published one only at the next {@link #recordPublished}. */
@@ -646,7 +667,6 @@ public final class PartitionFeed {
     }
 
     private void forget(StoredMessage message) {
-        settledCount++;
         inflight.remove(message.offset());
         attempts.forget(message.offset());
         takeArrivalField(message);
@@ -680,51 +700,42 @@ public final class PartitionFeed {
         }
     }
 
-    /** Retries a rejected message after a delay, ahead of the later messages of its topic. */
-    public void retryLater(StoredMessage message, Duration delay) {
-        attempts.rejected(message.offset(), loop.nanoTime() + delay.toNanos());
-        park(message, delay);
+    /**
+     * Counts a failed attempt, and holds the message.
+     *
+     * @param delay null to wait for {@link Holds#retry} or {@link Holds#release}
+     */
+    public void retryLater(StoredMessage message, Hold why, @Nullable Duration delay) {
+        attempts.rejected(message.offset());
+        hold(message, why, delay);
     }
 
-    /** When this message is next read, it and the later ones of its topic wait until that time. */
-    public void postpone(long offset, long notBeforeNanos) {
-        attempts.postpone(offset, notBeforeNanos);
+    /** Takes back a message from {@link #next}. It waits with the later messages in the scope of the hold. */
+    public void hold(StoredMessage message, Hold why, @Nullable Duration delay) {
+        holds.hold(message, why, delay);
+        if (stopsPartition(why)) {
+            // Parked topics resume one by one, which would lose the order across them.
+            leaveFlight(message);
+            withheld.add(message.offset());
+        } else {
+            takeBack(message);
+        }
     }
 
-    /** Parks the topic of a message that has reached no subscriber, until {@link #resume}. */
-    public void awaitSubscriber(StoredMessage message) {
-        attempts.rejected(message.offset(), loop.nanoTime());
-        park(message, UNTIL_RESUMED);
+    private void takeBack(StoredMessage message) {
+        leaveFlight(message);
+        parked.park(message);
     }
 
-    /** Ends the delay of the messages with this {@link OrderKey}. */
-    public void resume(String orderKey) {
-        parked.endDelay(orderKey);
-    }
-
-    /** Sets aside a message that has reached no subscriber. Only a {@link #rewind} makes it due again. */
-    public void withhold(StoredMessage message) {
-        attempts.rejected(message.offset(), loop.nanoTime());
-        attempts.clearSuspect(message.offset());
-        inflight.remove(message.offset());
-        withheld.add(message.offset());
-    }
-
-    public boolean hasWithheld() {
-        return !withheld.isEmpty();
-    }
-
-    /** Takes back a message that waits for a subscriber, to settle it. Returns false if it no longer waits here. */
-    public boolean reclaim(StoredMessage message) {
-        return withheld.remove(message.offset()) || parked.unpark(message);
-    }
-
-    /** Delays a message and the later ones of its topic, without counting an attempt. */
-    public void park(StoredMessage message, Duration delay) {
+    private void leaveFlight(StoredMessage message) {
         inflight.remove(message.offset());
         attempts.clearSuspect(message.offset());
         takeArrivalField(message);
-        parked.park(message, delay);
+    }
+
+    /** Takes a held message, so that the caller can settle it. Returns false if it no longer waits here. */
+    public boolean reclaim(StoredMessage message) {
+        return withheld.remove(message.offset()) || parked.unpark(message);
     }
 
     /** The connection closed while the message was in flight. Unless it has hung up, a {@link #rewind} must follow. */
@@ -733,30 +744,44 @@ public final class PartitionFeed {
             attempts.countAttempt(message.offset());
         }
         if (hangUp(message) != null) {
-            park(message, Duration.ZERO);
+            hold(message, Hold.HUNG_UP, null);
+        } else if (attempts.wasReadEarly(message.offset())) {
+            interruptedLive.add(message);
         }
     }
 
-    /** Starts again from the first unsettled message. */
+    /** Starts again from the first unsettled message. The holds stay. */
     public void rewind() {
         requeued |= !inflight.isEmpty() || backlog() > 0;
         recordPublished();
-        close();
-        attempts.rewound();
+        discardReads();
+        holds.rewound();
         inflight.clear();
         readAhead.clear();
         withheld.clear();
         arrivalFields.clear();
         lastOffset = -1;
         polling = false;
-        pollingAhead = false;
-        recalling = false;
+        pollingLive = false;
+        withdrawingPolls = false;
+
+        Set<Long> kept = new HashSet<>(deadLettering.keySet());
         deadLettering.values().forEach(memory::add);
-        queue.rewind(Set.copyOf(deadLettering.keySet()));
+        interruptedLive.forEach(message -> kept.add(message.offset()));
+        memory.add(weight(interruptedLive));
+        readAhead.live.addAll(interruptedLive);
+        interruptedLive.clear();
+        attempts.rewound(kept);
+        queue.rewind(kept);
+    }
+
+    public void close() {
+        holds.close();
+        discardReads();
     }
 
     /** Ignores pending reads and releases memory. */
-    public void close() {
+    private void discardReads() {
         generation++;
         thinning.rewound();
         parked.clear();

@@ -2,11 +2,14 @@ package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.store.PartitionQueue;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
 public final class PartitionFeeds {
@@ -68,6 +71,26 @@ public final class PartitionFeeds {
             }
         }
         return false;
+    }
+
+    /** The reasons for which messages of any partition wait. */
+    public Set<Hold> holds() {
+        Set<Hold> reasons = EnumSet.noneOf(Hold.class);
+        feeds.forEach(feed -> reasons.addAll(feed.holds().reasons()));
+        return reasons;
+    }
+
+    /** The reported problem of the first of these reasons that has one in any partition; null if none has. */
+    public @Nullable DeliveryProblem problem(Hold... reasons) {
+        for (Hold why : reasons) {
+            for (PartitionFeed feed : feeds) {
+                DeliveryProblem problem = feed.holds().problem(why);
+                if (problem != null) {
+                    return problem;
+                }
+            }
+        }
+        return null;
     }
 
     public boolean isExhausted() {

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rate at which a bridge sends a backlog with {@code max_publish_rate = auto}. A broker drops the messages of a
  * slow subscriber without telling the publisher, so the rate stays near what the subscribers are used to: twice the
- * input rate. A drain then takes no longer than its outage. The pace must cost no message, so it rises on a link that
- * is seldom up, for messages that would expire, and for the deadline of a scale-down. Thread-safe.
+ * input rate. A drain then takes no longer than its outage. The pace rises on a link that is seldom up, and for the
+ * deadline of a scale-down. Thread-safe.
  */
 public final class DrainPace {
 
@@ -59,9 +59,6 @@ public final class DrainPace {
         long messages;
         long ageMillis;
 
-        /** The rate at which none of its messages expires. */
-        double requiredRate;
-
         double arrivalRate() {
             return averageRate(messages, ageMillis);
         }
@@ -87,7 +84,7 @@ public final class DrainPace {
 
     private double inputRate;
     private double deadlineRate;
-    private volatile long backlog;
+    private long backlog;
 
     private @Nullable Resumption resumption;
     private long receivedSinceResumption;
@@ -183,15 +180,6 @@ public final class DrainPace {
         }
     }
 
-    /** Sets the messages a second that must leave a partition so that none expires. */
-    public synchronized void require(PartitionQueue partition, double perSecond) {
-        Share share = Objects.requireNonNull(shares.get(partition));
-        if (share.requiredRate != perSecond) {
-            share.requiredRate = perSecond;
-            updateLimits();
-        }
-    }
-
     private void updateLimits() {
         double total = perSecond();
         limit.setRate(total);
@@ -199,8 +187,7 @@ public final class DrainPace {
                 shares.values().stream().mapToDouble(Share::arrivalRate).sum();
         for (Share share : shares.values()) {
             double part = arrivalRate == 0 ? 0 : share.arrivalRate() / arrivalRate;
-            double reserved = Math.max(RESERVED * part * total, CATCH_UP_FACTOR * share.requiredRate);
-            share.reserved.setRate(Math.max(1, reserved));
+            share.reserved.setRate(Math.max(1, RESERVED * part * total));
         }
     }
 
@@ -210,16 +197,7 @@ public final class DrainPace {
 
     public synchronized double perSecond() {
         double usual = Math.max(MIN_RATE, CATCH_UP_FACTOR * Math.max(backlogRate, inputRate));
-        double againstExpiry = shares.values().stream()
-                .mapToDouble(share -> share.requiredRate)
-                .sum();
-        double required = CATCH_UP_FACTOR * Math.max(againstExpiry, deadlineRate);
-        return Math.max(factor() * usual, required);
-    }
-
-    /** The unsettled messages of all partitions at the last sample. */
-    public long backlog() {
-        return backlog;
+        return Math.max(factor() * usual, CATCH_UP_FACTOR * deadlineRate);
     }
 
     /** See {@link PaceFactor}. */

@@ -153,6 +153,15 @@ public final class LinkShare implements AutoCloseable {
         return smoothedRtt - minRtt > minRtt / 2 + QUEUEING_THRESHOLD;
     }
 
+    public void setAwaitsSubscriber(boolean awaits) {
+        member.awaitsSubscriber = awaits;
+    }
+
+    /** Whether any connection to the remote has messages of a known topic whose subscriber has not been seen yet. */
+    public boolean anyAwaitsSubscriber() {
+        return link.anyAwaitsSubscriber();
+    }
+
     @Override
     public void close() {
         countRetained(-retainedInflight);

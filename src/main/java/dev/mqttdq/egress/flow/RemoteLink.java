@@ -8,7 +8,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that
- * want more take part, so no capacity is wasted. An idle connection may always send one message: an alarm waits only
+ * want more take part, so no capacity is wasted. An idle connection may send one message of any size: an alarm waits only
  * for the link's own short queue, and no connection has to wake another. Thread-safe; connections call it once per
  * batch.
  */
@@ -42,6 +42,9 @@ final class RemoteLink {
         private boolean outranked;
         private boolean wantsWindow;
         private long inflightBytes;
+
+        /** Whether it has messages of a known topic whose subscriber has not been seen since the connect. Set without the lock. */
+        volatile boolean awaitsSubscriber;
 
         /** Bytes sent that the rate cap has not covered yet. */
         private double debt;
@@ -94,6 +97,10 @@ final class RemoteLink {
 
     synchronized boolean isUnused() {
         return members.isEmpty();
+    }
+
+    synchronized boolean anyAwaitsSubscriber() {
+        return members.stream().anyMatch(member -> member.awaitsSubscriber);
     }
 
     /** False if no setting asks for coordination, so that connections can skip the lock. */

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.LongPredicate;
 
 /**
  * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in
@@ -16,7 +15,7 @@ import java.util.function.LongPredicate;
  */
 public final class AttemptHistory {
 
-    private static final Failures NONE = new Failures(0, 0, 0);
+    private static final Failures NONE = new Failures(0, 0);
 
     /**
      * Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip.
@@ -36,51 +35,32 @@ public final class AttemptHistory {
 
     private long readUpTo;
 
-    /** The highest offset that became a suspect without having gone ahead. */
-    private long lastSuspectInOrder = -1;
-
     /**
      * The history of one message.
      *
      * @param attempts failures attributable to it: it was rejected, or alone in flight when the connection closed
      * @param closes the connections that have ended while it was in flight
-     * @param notBefore the earliest retry, on the loop's clock
      */
-    public record Failures(int attempts, int closes, long notBefore) {}
+    public record Failures(int attempts, int closes) {}
 
     public Failures of(long offset) {
         return byOffset.getOrDefault(offset, NONE);
     }
 
-    /** Nanoseconds until the message may be retried; zero or less if it may be now. */
-    public long untilRetry(long offset, long now) {
-        Failures failures = byOffset.get(offset);
-        return failures == null ? 0 : failures.notBefore - now;
-    }
-
-    public void rejected(long offset, long notBefore) {
-        byOffset.put(offset, new Failures(of(offset).attempts + 1, 0, notBefore));
-    }
-
-    public void postpone(long offset, long notBefore) {
-        Failures earlier = of(offset);
-        byOffset.put(offset, new Failures(earlier.attempts, earlier.closes, notBefore));
-    }
-
-    public void endBackOffs(long now) {
-        byOffset.replaceAll((offset, failures) -> new Failures(failures.attempts, failures.closes, now));
+    public void rejected(long offset) {
+        byOffset.put(offset, new Failures(of(offset).attempts + 1, 0));
     }
 
     /** The message was alone in flight at a close. */
     public void countAttempt(long offset) {
         Failures earlier = of(offset);
-        byOffset.put(offset, new Failures(earlier.attempts + 1, earlier.closes, earlier.notBefore));
+        byOffset.put(offset, new Failures(earlier.attempts + 1, earlier.closes));
     }
 
     /** Returns the message's closes, including this one. */
-    public int countClose(long offset, long now) {
+    public int countClose(long offset) {
         Failures earlier = of(offset);
-        byOffset.put(offset, new Failures(earlier.attempts, earlier.closes + 1, now));
+        byOffset.put(offset, new Failures(earlier.attempts, earlier.closes + 1));
         return earlier.closes + 1;
     }
 
@@ -92,21 +72,7 @@ public final class AttemptHistory {
     public void suspect(long offset) {
         if (suspects.size() < MAX_SUSPECTS) {
             suspects.add(offset);
-            if (!wasReadEarly(offset)) {
-                lastSuspectInOrder = Math.max(lastSuspectInOrder, offset);
-            }
         }
-    }
-
-    /** Whether sending in offset order from here soon reaches a suspect. */
-    public boolean leadsToSuspect(long offset) {
-        Long next = suspects.ceiling(offset);
-        return next != null && next <= lastSuspectInOrder;
-    }
-
-    /** Clears the suspects that had gone ahead, except those that are about to be sent. */
-    public void clearDistantSuspects(LongPredicate isNear) {
-        suspects.tailSet(lastSuspectInOrder, false).removeIf(offset -> !isNear.test(offset));
     }
 
     public boolean isSuspect(long offset) {
@@ -159,9 +125,15 @@ public final class AttemptHistory {
         return !readEarly.isEmpty() && readEarly.contains(offset);
     }
 
-    /** The partition dispatches all unsettled messages again. */
-    public void rewound() {
+    /**
+     * The partition dispatches its unsettled messages again. A message that was read early and has returned to the
+     * store is no suspect any more, because the whole history before it would be sent one message at a time.
+     *
+     * @param kept messages that were read early, and stay with the connector
+     */
+    public void rewound(Set<Long> kept) {
         readUpTo = 0;
-        readEarly.clear();
+        suspects.removeIf(offset -> readEarly.contains(offset) && !kept.contains(offset));
+        readEarly.retainAll(kept);
     }
 }

@@ -88,6 +88,10 @@ public final class SubscribedTopics {
         return changes;
     }
 
+    public synchronized boolean isEmpty() {
+        return size == 0;
+    }
+
     public synchronized boolean contains(String topic) {
         return search(hash(topic)) >= 0;
     }

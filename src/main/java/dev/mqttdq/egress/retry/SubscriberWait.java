@@ -14,8 +14,6 @@ public final class SubscriberWait {
      */
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    private static final Duration AUTOMATIC = Duration.ofMinutes(2);
-
     private final long waitNanos;
 
     /** Whether a message has been held back in this period. Until then, each connect restarts the period. */
@@ -26,9 +24,8 @@ public final class SubscriberWait {
 
     private long countedAtNanos;
 
-    /** @param wait negative for {@code auto} */
     public SubscriberWait(Duration wait) {
-        waitNanos = (wait.isNegative() ? AUTOMATIC : wait).toNanos();
+        waitNanos = wait.toNanos();
     }
 
     /** @param moved whether the connector only changed to another connection to the same server */

@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.send;
 
-import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.Hold;
+import dev.mqttdq.egress.feed.Holds;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.message.TestMessage;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Delivery extends Transmission {
 
+    private static final Duration DECISION_CHECK = Duration.ofMillis(50);
+
     private final MessageSender sender;
     final PartitionFeed feed;
     final StoredMessage message;
@@ -29,11 +32,14 @@ public final class Delivery extends Transmission {
 
     @Override
     public void accept(@Nullable RemoteException rejection) {
-        boolean waits = rejection == null
-                && hadNoSubscribers()
-                && !isTest()
-                && sender.subscribers().waits(this, sender.settings);
-        super.accept(waits ? RemoteException.noSubscribers() : rejection);
+        SubscriberWatch subscribers = sender.subscribers();
+        if (rejection != null || !hadNoSubscribers() || isTest()) {
+            super.accept(rejection);
+        } else if (subscribers.isUndecided(this, sender.now())) {
+            sender.loop.schedule(DECISION_CHECK, () -> accept(null));
+        } else {
+            super.accept(subscribers.waits(this, sender.settings) ? RemoteException.noSubscribers() : null);
+        }
     }
 
     @Override
@@ -54,12 +60,19 @@ public final class Delivery extends Transmission {
             sender.outcomes().drop(feed, message, DropReason.EXPIRED, number(), detail);
             return;
         }
-        DeliveryProblem problem = sender.outcomes().rejected(publish().topic(), number(), cause);
-        feed.reportRejection(message, sentAtNanos(), problem);
+        String event = sender.outcomes().rejected(publish().topic(), number(), cause);
+        Hold why = hadNoSubscribers() ? sender.subscribers().reason() : Hold.REJECTED;
+        Holds holds = feed.holds();
+        // A single rejection may be a brief overload, so the status shows only a repeated one. With keep = latest or
+        // an expiry, each retry of a topic can be the first attempt of a newer message.
+        boolean isRepeated = number() > 1 || holds.isRetrying(holds.keyOf(message, why), why);
         if (hadNoSubscribers()) {
             sender.subscribers().hold(this, sender.now());
         } else {
-            feed.retryLater(message, delay);
+            feed.retryLater(message, why, delay);
+        }
+        if (isRepeated) {
+            holds.report(message, why, event);
         }
     }
 

@@ -1,19 +1,22 @@
 package dev.mqttdq.egress.send;
 
-import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.Hold;
+import dev.mqttdq.egress.feed.Holds;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.mqtt.packet.OutboundPublish;
+import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a large message from restarting without end on a link that is cut before it can arrive. MQTT cannot resume a
  * packet, so each attempt costs all the bytes sent so far.
  *
- * <p>After two interruptions, the message's topic waits until a connection has lasted twice as long as its longest
+ * <p>After two interruptions, the message and the later ones of its order key wait until a connection has lasted twice as long as its longest
  * attempt. Without such a connection, it gets one attempt an hour; a smaller message gets them more often. Belongs to
  * the connector's loop.
  */
@@ -43,8 +46,15 @@ final class InterruptedTransfers {
     }
 
     private static final class Transfer {
-        private final String topic;
+        /** The message without its payload. */
+        private final StoredMessage message;
+
+        private final String event;
         private final int bytes;
+
+        /** When its Message Expiry Interval ends; null if it has none. */
+        private final @Nullable Long expiresAtNanos;
+
         private int interruptions;
 
         /** How long a connection must have lasted. */
@@ -53,9 +63,27 @@ final class InterruptedTransfers {
         /** Whether a connection has ended without this message since its last attempt. */
         private boolean linkFailedWithoutIt;
 
-        Transfer(String topic, int bytes) {
-            this.topic = topic;
-            this.bytes = bytes;
+        Transfer(Delivery delivery) {
+            StoredMessage stored = delivery.message;
+            OutboundPublish publish = delivery.publish();
+            message = new StoredMessage(stored.offset(), stored.message().withPayload(new byte[0]), null);
+            bytes = publish.payload().length;
+            event = "the connection ends before a message for " + Printable.of(publish.topic()) + " (" + bytes
+                    + " bytes) has arrived; it is sent again when a connection lasts long enough";
+            Long expiry = publish.properties().messageExpiry();
+            expiresAtNanos = expiry == null ? null : delivery.sentAtNanos() + TimeUnit.SECONDS.toNanos(expiry);
+        }
+
+        /** Replaces any earlier delay. An expired message must not keep others waiting. */
+        void hold(Holds holds, long delayNanos, long now) {
+            long nanos = expiresAtNanos == null ? delayNanos : Math.min(delayNanos, expiresAtNanos - now);
+            String key = holds.keyOf(message, Hold.INTERRUPTED);
+            holds.release(key, Hold.INTERRUPTED);
+            holds.hold(message, Hold.INTERRUPTED, Duration.ofNanos(nanos));
+            holds.report(message, Hold.INTERRUPTED, event);
+            if (nanos <= 0) {
+                holds.retry(key, Hold.INTERRUPTED);
+            }
         }
 
         boolean isHeld() {
@@ -87,10 +115,7 @@ final class InterruptedTransfers {
         transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
         Transfer interrupted = null;
         if (oldest instanceof Delivery delivery && isLarge(delivery) && attemptNanos >= MIN_ATTEMPT_NANOS) {
-            interrupted = transfers.computeIfAbsent(
-                    Message.of(delivery),
-                    any -> new Transfer(
-                            delivery.publish().topic(), delivery.publish().payload().length));
+            interrupted = transfers.computeIfAbsent(Message.of(delivery), any -> new Transfer(delivery));
         }
         explainedByLink = interrupted != null && interrupted.isHeld() && interrupted.linkFailedWithoutIt;
         previousLifetimeNanos = interrupted == null ? lifetimeNanos : 0;
@@ -104,6 +129,10 @@ final class InterruptedTransfers {
             lastInterruptionNanos = now;
         }
         closedOnHeld = interrupted != null && interrupted.isHeld();
+        if (closedOnHeld) {
+            // The next connect sets the delay again. Until then, the hold only explains the closes in the status.
+            updateHolds(now);
+        }
     }
 
     static boolean isLarge(Transmission packet) {
@@ -121,7 +150,8 @@ final class InterruptedTransfers {
     }
 
     /** Delays the messages that must wait for this connection to prove stable. */
-    void connected(long now) {
+    void updateHolds(long now) {
+        transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
         transfers.forEach((message, transfer) -> {
             long retryNanos = Math.min(
                     MAX_WAIT_NANOS,
@@ -130,7 +160,7 @@ final class InterruptedTransfers {
             boolean isDue = previousLifetimeNanos >= transfer.stableNanos || now - lastInterruptionNanos >= retryNanos;
             if (transfer.isHeld()) {
                 long wait = isDue ? 0 : Math.min(transfer.stableNanos, MAX_WAIT_NANOS);
-                message.feed().postpone(message.offset(), now + wait);
+                transfer.hold(message.feed().holds(), wait, now);
             }
         });
     }
@@ -140,24 +170,5 @@ final class InterruptedTransfers {
         if (!transfers.isEmpty() && packet instanceof Delivery delivery) {
             transfers.remove(Message.of(delivery));
         }
-    }
-
-    /** Null unless a message is held back. */
-    @Nullable
-    DeliveryProblem problem() {
-        for (Map.Entry<Message, Transfer> entry : transfers.entrySet()) {
-            Transfer transfer = entry.getValue();
-            if (transfer.isHeld()
-                    && !entry.getKey().feed().hasPassed(entry.getKey().offset())) {
-                return new DeliveryProblem(
-                        DeliveryProblem.Cause.TRANSFER_INTERRUPTED,
-                        String.format(
-                                Locale.ROOT,
-                                "the connection ends before a message for %s (%d bytes) has arrived; it is sent again when a connection lasts long enough, and other topics continue",
-                                Printable.of(transfer.topic),
-                                transfer.bytes));
-            }
-        }
-        return null;
     }
 }

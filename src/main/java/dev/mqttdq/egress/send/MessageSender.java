@@ -2,6 +2,7 @@ package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.Hold;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.AcceptedTopics;
 import dev.mqttdq.egress.retry.HangUp;
@@ -10,7 +11,6 @@ import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
-import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClosePolicy.Action;
 import dev.mqttdq.mqtt.packet.Connack;
@@ -46,13 +46,18 @@ public final class MessageSender extends Sender<Delivery> {
     /** The status reports that messages are sent one at a time only if that lasts this long. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** With {@code live_first}, new messages go first while the next message of the history is at least this old. */
+    private static final long BACKLOG_MILLIS = 1_000;
+
+    /** A message that expires within this time is not charged to the pace, so that it does not delay the next. */
+    private static final long EXPIRES_SOON_MILLIS = 5_000;
+
     private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
             DeliveryProblem.Cause.POISON_SUSPECTED,
             "the connection has closed repeatedly with the same messages in flight, so they are sent one at a time to find out whether one is the cause");
 
     private final AcceptedTopics acceptedTopics;
     private final PacedFeeds paced;
-    private final BacklogWatch backlogs;
     private final SubscriberWatch subscribers;
     private boolean downgradeLogged;
 
@@ -72,8 +77,7 @@ public final class MessageSender extends Sender<Delivery> {
         if (settings.pacesBacklog() && context.pace().startsWithUnknownAges()) {
             feeds.forEach(feed -> paced.add(feed, now()));
         }
-        backlogs = new BacklogWatch(parts, paced::contains);
-        subscribers = new SubscriberWatch(parts, settings, inflight, outcomes(), backlogs);
+        subscribers = new SubscriberWatch(parts, settings, inflight, outcomes(), link);
         nextSlotCheckNanos = now();
     }
 
@@ -99,13 +103,10 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     @Override
-    protected void watchBacklog(boolean sending) {
-        backlogs.check(settings, sending, now());
-    }
-
-    @Override
     protected boolean isBacklogged() {
-        return feeds.any(PartitionFeed::hasNext);
+        // Nothing is read while a rate limit is reached, so the next message may still be on disk.
+        boolean throttled = flow.throttledFor(now()) > 0;
+        return feeds.any(throttled ? PartitionFeed::hasUnparked : PartitionFeed::hasNext);
     }
 
     @Override
@@ -121,11 +122,12 @@ public final class MessageSender extends Sender<Delivery> {
 
     @Override
     public boolean hasExpiredInflight() {
+        return inflight.stream().anyMatch(delivery -> expiresWithin(0, delivery.message));
+    }
+
+    private boolean expiresWithin(long millis, StoredMessage stored) {
         InstantSource clock = context.runtime().messageClock();
-        long nowMillis = clock.millis();
-        return inflight.stream()
-                .map(delivery -> delivery.message.message().correctedBy(clock))
-                .anyMatch(message -> Outgoing.expiry(message, settings, nowMillis) != null);
+        return Outgoing.expiry(stored.message().correctedBy(clock), settings, clock.millis() + millis) != null;
     }
 
     @Override
@@ -163,7 +165,7 @@ public final class MessageSender extends Sender<Delivery> {
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
         // A restricted sender could not use its slot now, and would later send two retries in one interval.
         if (!isRestricted()) {
-            feeds.forEach(feed -> parked.putAll(feed.awaitingSlot()));
+            feeds.forEach(feed -> feed.addAwaitingSlot(parked));
         }
         return parked;
     }
@@ -177,21 +179,17 @@ public final class MessageSender extends Sender<Delivery> {
     @Override
     public @Nullable DeliveryProblem closeProblem() {
         DeliveryProblem problem = super.closeProblem();
-        return problem == null
-                        && connected
-                        && feeds.any(PartitionFeed::hasSuspects)
-                        && nanosSinceConnected() >= RESTRICTION_VISIBLE_NANOS
-                ? RESTRICTED
-                : problem;
+        if (problem != null || !connected) {
+            return problem;
+        }
+        boolean isVisible = feeds.any(PartitionFeed::hasSuspects) && nanosSinceConnected() >= RESTRICTION_VISIBLE_NANOS;
+        return isVisible ? RESTRICTED : null;
     }
 
+    /** Invalid topics come last, because they can last for weeks and would hide every other problem. */
     @Override
     public @Nullable DeliveryProblem problem() {
-        DeliveryProblem found = null;
-        for (PartitionFeed feed : feeds.all()) {
-            found = DeliveryProblem.moreUrgent(found, feed.rejection());
-        }
-        return found;
+        return feeds.problem(Hold.REJECTED, subscribers.reason(), Hold.INVALID_TOPIC);
     }
 
     /**
@@ -262,6 +260,10 @@ public final class MessageSender extends Sender<Delivery> {
 
     private void fillWindow(PublishingConnection connection) {
         long now = now();
+        if (settings.liveFirst()) {
+            feeds.forEach(feed ->
+                    feed.replenishLive(oldest -> context.ageMillis(oldest) >= BACKLOG_MILLIS || paced.contains(feed)));
+        }
         boolean onlySuspects = feeds.any(PartitionFeed::hasSuspects);
         int limit = onlySuspects ? 1 : Integer.MAX_VALUE;
         List<Delivery> deliveries = new ArrayList<>();
@@ -288,16 +290,10 @@ public final class MessageSender extends Sender<Delivery> {
         if (throttled) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         }
-        feeds.forEach(feed -> replenish(feed, throttled));
-    }
-
-    private void replenish(PartitionFeed feed, boolean throttled) {
-        if (backlogs.isScanned(feed)) {
-            feed.replenishAhead();
-        }
-        // The messages that go ahead can use every permit, and the history must still get its turns.
-        if (!throttled || feed.hasNextAhead()) {
-            feed.replenish(feed.readSize(window.readAhead(now())));
+        // A rate limit leaves messages on disk, where keep = latest can still replace them. With live_first, the
+        // history must be ready for its turn, because new messages could use every permit.
+        if (!throttled || settings.liveFirst()) {
+            feeds.forEach(feed -> feed.replenish(feed.readSize(window.readAhead(now))));
         }
     }
 
@@ -311,11 +307,11 @@ public final class MessageSender extends Sender<Delivery> {
 
     /** Returns whether the feed had a message, sent or not. Only a message that is sent counts towards a rate. */
     private boolean takeNext(PartitionFeed feed, PublishingConnection connection, List<Delivery> deliveries, long now) {
-        if (!feed.hasNext() || mustWait(feed, now)) {
+        if (!feed.hasNext() || paced.mustWait(feed, now)) {
             return false;
         }
         if (!flow.acquire(now)) {
-            if (!feeds.any(PartitionFeed::hasNextAhead)) {
+            if (!feeds.any(PartitionFeed::hasNextLive)) {
                 flow.yieldPermit();
             }
             return false;
@@ -336,7 +332,7 @@ public final class MessageSender extends Sender<Delivery> {
             flow.returnPermit();
             parkOrDrop(feed, stored, impossible);
         } else if (outgoing instanceof Outgoing.Send send) {
-            if (settings.pacesBacklog()) {
+            if (settings.pacesBacklog() && !expiresWithin(EXPIRES_SOON_MILLIS, stored)) {
                 paced.sent(feed, context.ageMillis(stored), now);
             }
             OutboundPublish publish = send.publish();
@@ -349,10 +345,6 @@ public final class MessageSender extends Sender<Delivery> {
             deliveries.add(begin(feed, stored, publish));
         }
         return true;
-    }
-
-    private boolean mustWait(PartitionFeed feed, long now) {
-        return subscribers.stops(feed, now) || paced.mustWait(feed, now);
     }
 
     private void parkOrDrop(PartitionFeed feed, StoredMessage stored, Outgoing.Impossible impossible) {
@@ -374,7 +366,7 @@ public final class MessageSender extends Sender<Delivery> {
         }
         long headStart = acceptedTopics.headStartNanos(now);
         if (headStart > 0) {
-            feed.park(stored, Duration.ofNanos(headStart));
+            feed.hold(stored, Hold.HEAD_START, Duration.ofNanos(headStart));
         }
         return headStart > 0;
     }
@@ -384,6 +376,7 @@ public final class MessageSender extends Sender<Delivery> {
         Delivery delivery = new Delivery(this, feed, message, publish);
         inflight.add(delivery);
         feed.sent(message);
+        subscribers.sent(delivery);
         if (feed.hangUp(message) != null) {
             retry = delivery;
         }
@@ -406,12 +399,7 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Outgoing outgoing = Outgoing.of(message, settings, limits, nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());
-        if (outgoing instanceof Outgoing.Send send && send.publish().qos() == Qos.AT_MOST_ONCE) {
-            boolean needsPuback = !connection.canConfirmQos0()
-                    || subscribers.needsAcknowledgement(stored, send.publish(), settings, now());
-            return needsPuback ? outgoing.acknowledged(limits) : outgoing;
-        }
-        return outgoing;
+        return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
     }
 
     private void logDowngrade(OutboundPublish publish) {

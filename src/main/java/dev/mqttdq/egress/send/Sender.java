@@ -4,6 +4,7 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.DeliveryOutcomes;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.feed.Hold;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.flow.AckTimeout;
@@ -144,9 +145,6 @@ public abstract class Sender<T extends Transmission> implements Workload {
     /** Sends as much as the limits allow. */
     protected abstract void fill(PublishingConnection connection, ConnectorState state, boolean publishing);
 
-    /** Precedes each {@link #fill}, and runs about once a second while there is no connection. */
-    protected void watchBacklog(boolean sending) {}
-
     protected final @Nullable T oldestInflight() {
         return inflight.isEmpty() ? null : inflight.iterator().next();
     }
@@ -166,6 +164,11 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     /** Whether it sends less than it could, to find the cause of a failure. */
     public abstract boolean isRestricted();
+
+    /** The reasons for which messages wait although the remote is connected. */
+    public final Set<Hold> holds() {
+        return feeds.holds();
+    }
 
     /** Whether nothing is in flight. */
     public final boolean isIdle() {
@@ -273,7 +276,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
             return hangUpProblem;
         }
         boolean closesAreTransient = lastAction == Action.RESEND_UNSUSPECTED && isBehind();
-        return DeliveryProblem.moreUrgent(transfers.problem(), closesAreTransient ? TRANSIENT_CLOSES : null);
+        return DeliveryProblem.moreUrgent(
+                feeds.problem(Hold.INTERRUPTED), closesAreTransient ? TRANSIENT_CLOSES : null);
     }
 
     /** Why messages are not delivered although the connection works; null if there is no such problem. */
@@ -291,7 +295,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
         this.limits = limits;
         connectedAt = now();
         lastResponseAt = connectedAt;
-        transfers.connected(connectedAt);
+        transfers.updateHolds(connectedAt);
         bytesCounted = 0;
         ackTimeout.restart();
         window.open(limits);
@@ -331,7 +335,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
             interrupt(reason, action);
         }
         if (action == Action.PARK && transfers.closedOnHeld()) {
-            // A postponement takes effect when the message is read, so read the partitions again.
+            // The message must wait for a stable connection in the store, where it takes no memory.
             requeue(reason);
         }
     }
@@ -413,7 +417,6 @@ public abstract class Sender<T extends Transmission> implements Workload {
     public final void send(@Nullable PublishingConnection connection, ConnectorState state, boolean paused) {
         link.beginBatch(now());
         boolean publishing = state.isPublishing() && !paused;
-        watchBacklog(publishing && connection != null);
         if (connection != null) {
             fill(connection, state, publishing);
         }

@@ -4,14 +4,14 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.DeliveryOutcomes;
+import dev.mqttdq.egress.feed.Hold;
 import dev.mqttdq.egress.feed.PartitionFeed;
-import dev.mqttdq.egress.flow.DrainPace;
+import dev.mqttdq.egress.feed.PartitionFeeds;
+import dev.mqttdq.egress.flow.LinkShare;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.egress.retry.SubscriberWait;
 import dev.mqttdq.loop.CoalescedTask;
-import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.message.RecentTopics;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.store.StoredMessage;
@@ -26,32 +26,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class SubscriberWatch {
 
-    private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
-
-    /** A topic is sampled at most this often, so that one without a subscriber cannot take every sample. */
-    private static final long RESAMPLE_NANOS = Duration.ofHours(1).toNanos();
-
-    private static final int SAMPLED_TOPICS = 64;
-
-    /** A partition stops waiting this long before a message expires, plus the time to send its backlog. */
-    private static final long EXPIRY_MARGIN_MILLIS = 5_000;
-
-    private static final long MAX_SENDING_MILLIS = Duration.ofMinutes(2).toMillis();
-    private static final double NEARLY_FULL = 0.9;
+    /**
+     * After a connect, the response for an unknown topic may arrive before those for the known topics, which decide
+     * whether it waits. It is kept open for at most this long.
+     */
+    private static final long FIRST_RESPONSES_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final ConnectorContext context;
     private final CoalescedTask pump;
+    private final PartitionFeeds feeds;
     private final DeliveryOutcomes outcomes;
-    private final BacklogWatch backlogs;
+    private final LinkShare link;
+    private final Collection<Delivery> inflight;
     private final SubscribedTopics subscribed;
     private final SubscriberWait period;
+    private final Hold reason;
     private final UnheardMessages unheard;
     private final boolean automatic;
-    private final boolean hasDeadline;
-    private final RecentTopics sampledAtNanos = new RecentTopics(SAMPLED_TOPICS);
 
-    private long nextSampleNanos;
     private boolean reportsSubscribers;
+    private long connectedAtNanos;
+
+    /** True from a rewind until the next message is sent. That message may belong to a known topic. */
+    private boolean isStarting;
+
+    /** Whether any of the held topics has had a subscriber before. */
+    private boolean holdsKnownTopic;
 
     /** Whether any message has reached a subscriber since the connect. */
     private boolean found;
@@ -64,64 +64,95 @@ final class SubscriberWatch {
             BridgeSettings settings,
             Collection<Delivery> inflight,
             DeliveryOutcomes outcomes,
-            BacklogWatch backlogs) {
+            LinkShare link) {
+        this.inflight = inflight;
         this.outcomes = outcomes;
-        this.backlogs = backlogs;
+        this.link = link;
         context = parts.context();
         pump = parts.pump();
+        feeds = parts.feeds();
         subscribed = context.sending().subscribedTopics();
-        period = new SubscriberWait(settings.subscriberWait());
+        period = new SubscriberWait(settings.effectiveSubscriberWait());
         automatic = settings.hasAutoSubscriberWait();
-        hasDeadline = settings.hasDeadline();
-        unheard = new UnheardMessages(inflight);
-        nextSampleNanos = parts.loop().nanoTime();
+        reason = settings.remote().isLocal() ? Hold.NO_LOCAL_SUBSCRIBER : Hold.NO_SUBSCRIBER;
+        unheard = new UnheardMessages(reason, inflight);
+        rewound();
+    }
+
+    Hold reason() {
+        return reason;
     }
 
     /** @param moved whether the connector only changed to another connection to the same server */
     void connected(Connack limits, boolean moved, long nowNanos) {
         reportsSubscribers = limits.features().version() == ProtocolVersion.V5;
+        connectedAtNanos = nowNanos;
         period.connected(moved, nowNanos);
-        found &= moved;
+        // The first subscriber that is found releases all held keys. That must not happen again at each reconnect.
+        found &= moved || !unheard.isEmpty();
         if (period.isActive()) {
             failedAtNanos = null;
         }
     }
 
     void rewound() {
-        unheard.clear();
+        unheard.rewound();
+        isStarting = !subscribed.isEmpty();
+        link.setAwaitsSubscriber(holdsKnownTopic || isStarting);
     }
 
     /** Call it before each turn of sending. */
     void advance(long nowNanos) {
         period.advance(nowNanos);
         if (unheard.isEmpty()) {
-            return;
-        }
-        if (!period.isActive()) {
+            holdsKnownTopic = false;
+            boolean expectsResponses = isStarting ? feeds.any(PartitionFeed::hasUnparked) : !inflight.isEmpty();
+            if (found || !period.isActive() || !expectsResponses) {
+                link.setAwaitsSubscriber(false);
+            }
+        } else if (!period.isActive()) {
             failedAtNanos = nowNanos;
-            unheard.resumeKeys();
+            unheard.releaseAll();
+        } else if (holdsKnownTopic || expectsSubscriberOfUnknownTopic()) {
+            pump.runWithin(unheard.probe(nowNanos));
+        } else {
+            unheard.releaseAll();
         }
-        pump.runWithin(unheard.probe(this::mayWait, nowNanos));
     }
 
-    /** Whether the feed must send nothing now. */
-    boolean stops(PartitionFeed feed, long nowNanos) {
-        return unheard.stops(feed, nowNanos);
-    }
-
-    /** A partition that waits as a whole also delays topics that have a subscriber, and those must lose nothing. */
-    private boolean mayWait(PartitionFeed feed) {
-        if (!period.isActive() || !feed.ordersAllTopics()) {
-            return period.isActive();
+    void sent(Delivery delivery) {
+        if (isStarting) {
+            isStarting = false;
+            link.setAwaitsSubscriber(holdsKnownTopic);
         }
-        long sendingMillis = Math.min(MAX_SENDING_MILLIS, (long) (1000 * feed.unparked() / DrainPace.MIN_RATE));
-        boolean expiresSoon = backlogs.millisUntilExpiry(feed) < EXPIRY_MARGIN_MILLIS + sendingMillis;
-        return !hasDeadline && !expiresSoon && !feed.isFilledTo(NEARLY_FULL);
+        if (!found && period.isActive() && reportsSubscriber(delivery) && isKnown(delivery)) {
+            link.setAwaitsSubscriber(true);
+        }
     }
 
-    /** An unknown topic waits only while nothing has found a subscriber since the connect. */
-    private boolean expectsSubscriber(String topic) {
-        return !automatic || subscribed.contains(topic) || (!found && subscribed.newTopicsNeeded() == 0);
+    private boolean reportsSubscriber(Delivery delivery) {
+        return reportsSubscribers && delivery.publish().qos() == Qos.AT_LEAST_ONCE;
+    }
+
+    /** A written {@code subscriber_wait_s} expects a subscriber for every topic. */
+    private boolean isKnown(Delivery delivery) {
+        return !automatic || subscribed.contains(delivery.publish().topic());
+    }
+
+    /**
+     * An unknown topic waits only while nothing has found a subscriber since the connect, and then in two cases: new
+     * topics usually have a subscriber, or known topics wait for theirs. Those may belong to another bridge, because
+     * alarms usually have their own.
+     */
+    private boolean expectsSubscriberOfUnknownTopic() {
+        return !found && (subscribed.newTopicsNeeded() == 0 || link.anyAwaitsSubscriber());
+    }
+
+    /** Whether it is too early to decide if a delivery that has reached no subscriber {@link #waits}. */
+    boolean isUndecided(Delivery delivery, long nowNanos) {
+        boolean isEarly = nowNanos - connectedAtNanos < FIRST_RESPONSES_NANOS && period.isActive();
+        boolean isOpen = isEarly && !found && unheard.isEmpty();
+        return isOpen && subscribed.newTopicsNeeded() > 0 && !isKnown(delivery) && link.anyAwaitsSubscriber();
     }
 
     /**
@@ -133,17 +164,22 @@ final class SubscriberWatch {
         if (publish.qos() != Qos.AT_LEAST_ONCE || publish.retain()) {
             return false;
         }
-        if (!mayWait(delivery.feed) || !expectsSubscriber(publish.topic())) {
+        if (!period.isActive() || !(isKnown(delivery) || expectsSubscriberOfUnknownTopic())) {
             return false;
         }
         period.use();
         boolean isLastAttempt = settings.maxPublishRetries() >= 0 && delivery.number() >= settings.maxPublishRetries();
-        return !isLastAttempt && !unheard.mayBeOvertaken(delivery);
+        return !isLastAttempt && unheard.canHold(delivery);
     }
 
     /** Holds back a delivery for which {@link #waits} was true. */
     void hold(Delivery delivery, long nowNanos) {
-        unheard.add(delivery, nowNanos);
+        boolean isKnown = isKnown(delivery);
+        unheard.add(delivery, isKnown, nowNanos);
+        if (isKnown) {
+            holdsKnownTopic = true;
+            link.setAwaitsSubscriber(true);
+        }
     }
 
     /** Call it before a delivery is settled. */
@@ -153,7 +189,7 @@ final class SubscriberWatch {
             outcomes.published(overtaken.feed, overtaken.message, overtaken.sentAtNanos(), overtaken.record());
         });
         // The subscriber of a test message is the probe, which does not return.
-        if (reportsSubscribers && delivery.publish().qos() == Qos.AT_LEAST_ONCE && !delivery.isTest()) {
+        if (reportsSubscriber(delivery) && !delivery.isTest()) {
             learn(delivery, nowNanos);
         }
     }
@@ -161,7 +197,7 @@ final class SubscriberWatch {
     private void learn(Delivery delivery, long nowNanos) {
         if (!delivery.hadNoSubscribers() && !found) {
             found = true;
-            unheard.resumeKeys();
+            unheard.releaseAll();
         }
         if (!automatic) {
             return;
@@ -181,33 +217,5 @@ final class SubscriberWatch {
         return failedAtNanos != null
                 && context.ageMillis(message)
                         >= Duration.ofNanos(nowNanos - failedAtNanos).toMillis();
-    }
-
-    /**
-     * Whether a QoS 0 message is sent with QoS 1, so that the remote reports its subscriber: during the wait, and once
-     * a minute for a topic that is not known to have one. Sparkplug prescribes QoS 0.
-     */
-    boolean needsAcknowledgement(
-            StoredMessage stored, OutboundPublish publish, BridgeSettings settings, long nowNanos) {
-        boolean mayRaise = automatic && reportsSubscribers && settings.mayRaiseQosForSubscribers();
-        if (!mayRaise || publish.retain() || OrderKey.isSparkplug(publish.topic())) {
-            return false;
-        }
-        if (period.isActive()
-                && (!found || context.ageMillis(stored) >= DrainPace.LIVE_MILLIS)
-                && expectsSubscriber(publish.topic())) {
-            return true;
-        }
-        return nowNanos - nextSampleNanos >= 0 && sample(publish.topic(), nowNanos);
-    }
-
-    private boolean sample(String topic, long nowNanos) {
-        long sampled = sampledAtNanos.get(topic);
-        if (subscribed.contains(topic) || (sampled != RecentTopics.MISSING && nowNanos - sampled < RESAMPLE_NANOS)) {
-            return false;
-        }
-        sampledAtNanos.put(topic, nowNanos);
-        nextSampleNanos = nowNanos + SAMPLE_INTERVAL_NANOS;
-        return true;
     }
 }

@@ -1,88 +1,93 @@
 package dev.mqttdq.egress.send;
 
+import dev.mqttdq.egress.feed.Hold;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * Holds back the messages that have reached no subscriber, with all later ones of their {@link OrderKey}. The keys take
- * turns to send one <em>probe</em>, so that the repeats do not grow with their number. Belongs to the connector's loop.
+ * Holds the messages that have reached no subscriber. The held keys take turns to send one message as a
+ * <em>probe</em>, so that the repeats grow neither with their number nor with the reconnects. Belongs to the
+ * connector's loop.
  */
 final class UnheardMessages {
 
-    private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
+    private static final long FIRST_PROBE_NANOS = Duration.ofSeconds(2).toNanos();
 
-    private record Key(PartitionFeed feed, String orderKey) {
+    /** Each probe can run a rule at the remote again, so the interval doubles up to this. */
+    private static final long MAX_PROBE_NANOS = Duration.ofSeconds(16).toNanos();
 
-        static Key of(Delivery delivery) {
-            PartitionFeed feed = delivery.feed;
-            String topic = delivery.message.message().topic();
-            return new Key(feed, feed.ordersAllTopics() ? OrderKey.ALL : OrderKey.of(topic));
+    /** A partition stops waiting as a whole at this part of its size limit, or it would drop messages of other topics. */
+    private static final double NEARLY_FULL = 0.9;
+
+    private record Key(PartitionFeed feed, String key) {
+
+        boolean mayWait() {
+            return !key.equals(OrderKey.ALL) || !feed.isFilledTo(NEARLY_FULL);
         }
     }
 
+    private final Hold reason;
     private final Collection<Delivery> inflight;
 
-    /** The parked keys, in the order of their probes. */
-    private final Set<Key> waiting = new LinkedHashSet<>();
+    /** The held keys in the order of their probes, and whether each is known to have had a subscriber. */
+    private final Map<Key, Boolean> held = new LinkedHashMap<>();
 
-    private final Set<Key> probed = new HashSet<>();
-
-    /** The partitions that wait as a whole, with the time of their next probe. */
-    private final Map<PartitionFeed, Long> stopped = new LinkedHashMap<>();
-
-    /** By order key, the messages that wait for a subscriber while later ones of that key are still in flight. */
+    /** By key, the held messages that later ones of the key have followed, and those are still in flight. */
     private final Map<Key, List<Delivery>> followed = new HashMap<>();
 
+    private long probeNanos;
     private long nextProbeNanos;
 
     /** @param inflight a live view of the sender's deliveries */
-    UnheardMessages(Collection<Delivery> inflight) {
+    UnheardMessages(Hold reason, Collection<Delivery> inflight) {
+        this.reason = reason;
         this.inflight = inflight;
     }
 
-    boolean isEmpty() {
-        return waiting.isEmpty() && stopped.isEmpty();
+    private Key keyOf(Delivery delivery) {
+        return new Key(delivery.feed, delivery.feed.holds().keyOf(delivery.message, reason));
     }
 
-    /** Whether a later message of its key is in flight for which the remote will not report a missing subscriber. */
-    boolean mayBeOvertaken(Delivery delivery) {
-        return hasLaterInflight(delivery, later -> later.publish().qos() != Qos.AT_LEAST_ONCE);
+    boolean isEmpty() {
+        return held.isEmpty();
+    }
+
+    /**
+     * Whether the message can wait without harm. A later message of its key with QoS 0 or 2 that is in flight is not
+     * retried, so a retry of this one would arrive out of order.
+     */
+    boolean canHold(Delivery delivery) {
+        return keyOf(delivery).mayWait()
+                && !hasLaterInflight(delivery, later -> later.publish().qos() != Qos.AT_LEAST_ONCE);
     }
 
     private boolean hasLaterInflight(Delivery delivery, Predicate<Delivery> test) {
-        Key key = Key.of(delivery);
+        Key key = keyOf(delivery);
         return inflight.stream()
                 .filter(other -> other.message.offset() > delivery.message.offset())
-                .anyMatch(later -> test.test(later) && Key.of(later).equals(key));
+                .anyMatch(later -> test.test(later) && keyOf(later).equals(key));
     }
 
-    void add(Delivery delivery, long nowNanos) {
-        Key key = Key.of(delivery);
-        if (key.feed.ordersAllTopics()) {
-            key.feed.withhold(delivery.message);
-            stopped.put(key.feed, nowNanos + PROBE_INTERVAL.toNanos());
-        } else {
-            if (waiting.isEmpty()) {
-                nextProbeNanos = nowNanos + PROBE_INTERVAL.toNanos();
-            }
-            key.feed.awaitSubscriber(delivery.message);
-            probed.remove(key);
-            waiting.add(key);
+    /** @param isKnown whether its topic has had a subscriber before */
+    void add(Delivery delivery, boolean isKnown, long nowNanos) {
+        if (held.isEmpty()) {
+            probeNanos = FIRST_PROBE_NANOS;
+            nextProbeNanos = nowNanos + probeNanos;
         }
+        Key key = keyOf(delivery);
+        held.merge(key, isKnown, Boolean::logicalOr);
+        key.feed.retryLater(delivery.message, reason, null);
         followed.computeIfAbsent(key, any -> new ArrayList<>()).add(delivery);
         forgetUnlessFollowed(key, delivery);
     }
@@ -100,10 +105,10 @@ final class UnheardMessages {
      *     too, so it is as delivered as it would be without a wait.
      */
     void accepted(Delivery delivery, Consumer<Delivery> overtaken) {
-        if (isEmpty() && probed.isEmpty()) {
+        if (held.isEmpty() && followed.isEmpty()) {
             return;
         }
-        Key key = Key.of(delivery);
+        Key key = keyOf(delivery);
         if (!delivery.hadNoSubscribers()) {
             for (Delivery earlier : followed.getOrDefault(key, List.of())) {
                 if (earlier.message.offset() < delivery.message.offset() && key.feed.reclaim(earlier.message)) {
@@ -111,64 +116,46 @@ final class UnheardMessages {
                 }
             }
             followed.remove(key);
-            if (probed.contains(key) || waiting.contains(key)) {
-                resumeKeys();
+            if (held.containsKey(key)) {
+                releaseAll();
             }
         }
-        probed.remove(key);
         forgetUnlessFollowed(key, delivery);
-        if (!key.feed.hasWithheld()) {
-            stopped.remove(key.feed);
+    }
+
+    /** Begins a probe if one is due, and returns the time until the next. */
+    Duration probe(long nowNanos) {
+        if (nowNanos - nextProbeNanos < 0) {
+            return Duration.ofNanos(nextProbeNanos - nowNanos);
         }
+        held.keySet().stream().filter(key -> !key.mayWait()).toList().forEach(this::release);
+        held.keySet().removeIf(key -> !key.feed.holds().contains(key.key, reason));
+        // An unknown topic may never get a subscriber, so its probe says less.
+        held.entrySet().stream()
+                .filter(entry -> entry.getKey().feed.isRetryable(entry.getKey().key))
+                .max(Comparator.comparing(Map.Entry::getValue))
+                .map(Map.Entry::getKey)
+                .ifPresent(next -> {
+                    held.put(next, held.remove(next));
+                    probeNanos = Math.min(MAX_PROBE_NANOS, 2 * probeNanos);
+                    nextProbeNanos = nowNanos + probeNanos;
+                    next.feed.holds().retry(next.key, reason);
+                });
+        return Duration.ofNanos(probeNanos);
     }
 
-    /** Whether the feed must send nothing now. */
-    boolean stops(PartitionFeed feed, long nowNanos) {
-        Long probeAt = stopped.isEmpty() ? null : stopped.get(feed);
-        return probeAt != null && (probeAt - nowNanos > 0 || feed.hasInflight() || feed.hasWithheld());
+    /** Sends the messages of all held keys again. */
+    void releaseAll() {
+        List.copyOf(held.keySet()).forEach(this::release);
     }
 
-    /**
-     * Begins the next probe if one is due, and returns the time until the following one.
-     *
-     * @param mayWait whether a partition may go on waiting as a whole
-     */
-    Duration probe(Predicate<PartitionFeed> mayWait, long nowNanos) {
-        for (PartitionFeed feed : List.copyOf(stopped.keySet())) {
-            if (feed.hasWithheld() && !feed.hasInflight()) {
-                feed.rewind();
-            }
-            if (!feed.hasWithheld() && !mayWait.test(feed)) {
-                stopped.remove(feed);
-            }
-        }
-        if (!waiting.isEmpty() && nowNanos - nextProbeNanos >= 0) {
-            nextProbeNanos = nowNanos + PROBE_INTERVAL.toNanos();
-            Key next = waiting.iterator().next();
-            waiting.remove(next);
-            probed.add(next);
-            next.feed.resume(next.orderKey);
-        }
-        return Duration.ofNanos(Stream.concat(stopped.values().stream(), Stream.of(nextProbeNanos))
-                .mapToLong(due -> due - nowNanos)
-                .filter(wait -> wait > 0)
-                .min()
-                .orElse(PROBE_INTERVAL.toNanos()));
+    private void release(Key key) {
+        held.remove(key);
+        key.feed.holds().release(key.key, reason);
     }
 
-    /** Sends the messages of all parked keys again. */
-    void resumeKeys() {
-        List<Key> resumed = List.copyOf(waiting);
-        waiting.clear();
-        probed.clear();
-        resumed.forEach(key -> key.feed.resume(key.orderKey));
-    }
-
-    /** All feeds have been rewound. */
-    void clear() {
-        waiting.clear();
-        probed.clear();
-        stopped.clear();
+    /** Nothing is in flight any more. The keys stay held. */
+    void rewound() {
         followed.clear();
     }
 }

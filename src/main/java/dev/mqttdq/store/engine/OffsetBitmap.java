@@ -86,6 +86,14 @@ public final class OffsetBitmap {
         return size == 0 ? null : ceiling(Long.MIN_VALUE);
     }
 
+    /** The highest offset; null if the set is empty. */
+    public @Nullable Long last() {
+        Map.Entry<Long, RoaringBitmap> chunk = chunks.lastEntry();
+        return chunk == null
+                ? null
+                : (chunk.getKey() << CHUNK_BITS) + chunk.getValue().last();
+    }
+
     /** The lowest offset from this one on, or {@link Long#MAX_VALUE}. */
     public long ceiling(long offset) {
         if (size == 0) {

@@ -2,11 +2,9 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.store.Append;
-import dev.mqttdq.store.BacklogExpiry;
 import dev.mqttdq.store.Departure;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
-import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -77,23 +75,8 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
-    public CompletableFuture<BacklogExpiry> scan(Overtaking overtaking) {
-        return submit(content -> content.scan(overtaking));
-    }
-
-    @Override
-    public void endScan() {
-        inbox.offerLazily(() -> worker.ifOpen(PartitionContent::endScan));
-    }
-
-    @Override
-    public void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        inbox.offer(() -> worker.reads().pollAhead(maxMessages, maxBytes, listener));
-    }
-
-    @Override
-    public CompletableFuture<List<StoredMessage>> browseAhead(Set<Long> known, long maxBytes) {
-        return submit(content -> content.browseAhead(known, maxBytes));
+    public void pollNewest(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        inbox.offer(() -> worker.reads().pollNewest(maxMessages, maxBytes, listener));
     }
 
     @Override

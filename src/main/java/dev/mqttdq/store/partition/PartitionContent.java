@@ -1,11 +1,8 @@
 package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
-import dev.mqttdq.store.BacklogExpiry;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.Overtaking;
 import dev.mqttdq.store.PartitionId;
-import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
@@ -13,9 +10,8 @@ import dev.mqttdq.store.StorageException.Kind;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.Totals;
-import dev.mqttdq.store.index.BacklogScan;
 import dev.mqttdq.store.index.GroupIndex;
-import dev.mqttdq.store.index.IndexBudget;
+import dev.mqttdq.store.index.NewMessages;
 import dev.mqttdq.store.record.StoredRecord;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -39,11 +35,6 @@ final class PartitionContent {
     /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
     private static final int MAX_SKIPPED = 10_000;
 
-    /** Appends wait during each step of a scan. */
-    private static final int SCANNED_MESSAGES = 4_000;
-
-    private static final long SCANNED_BYTES = 1 << 20;
-
     private final PartitionId id;
 
     private final Settlements settled;
@@ -55,11 +46,8 @@ final class PartitionContent {
     private final StallWatch stalls;
     private final PartitionIndexes indexes;
     private final SupersededMessages superseded;
-    private final IndexBudget scanBudget;
+    private final NewMessages newMessages;
     private PartitionSettings settings;
-
-    /** Null unless the reader has asked for it. */
-    private @Nullable BacklogScan scan;
 
     /** Whether the last dispatch stopped at {@link #MAX_SKIPPED}, so that more messages may be due already. */
     private boolean skipping;
@@ -75,7 +63,7 @@ final class PartitionContent {
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
-        this.scanBudget = context.scanBudget();
+        this.newMessages = new NewMessages(log.settled(), clock);
         this.superseded = new SupersededMessages(dispatched);
         this.indexes = new PartitionIndexes(context, settings, this, log, dispatched);
         this.limits = new LimitEnforcer(this, clock, settings);
@@ -132,37 +120,8 @@ final class PartitionContent {
             limits.becameDue(stored.message().arrivedAtMillis());
             indexes.stored(stored, firstOffset + i, sizes[i]);
         }
-        if (scan != null) {
-            scan.stored(messages.subList(0, sizes.length), firstOffset);
-        }
-    }
-
-    /** See {@link PartitionQueue#scan}. */
-    BacklogExpiry scan(Overtaking overtaking) {
-        BacklogScan current = scan == null ? new BacklogScan(log.settled(), clock, scanBudget) : scan;
-        scan = current;
-        current.configure(overtaking, settings.limits().retentionMillis());
-        // A short backlog is then complete in the first result.
-        continueScan();
-        return current.expiry(totals().messages());
-    }
-
-    boolean isScanBehind() {
-        return scan != null && scan.nextOffset() < log.endOffset();
-    }
-
-    void continueScan() {
-        BacklogScan current = scan;
-        if (current != null) {
-            List<StoredMessage> page = browse(current.nextOffset(), SCANNED_MESSAGES, SCANNED_BYTES);
-            current.read(page, log.endOffset());
-        }
-    }
-
-    void endScan() {
-        if (scan != null) {
-            scan.close();
-            scan = null;
+        if (settings.tracksNewMessages()) {
+            newMessages.stored(messages.subList(0, sizes.length), firstOffset);
         }
     }
 
@@ -275,17 +234,16 @@ final class PartitionContent {
     }
 
     private void markDispatched(PendingReads.Poll poll, long rank, StoredRecord record) {
-        if (scan != null && poll.kind() == PendingReads.Kind.AHEAD) {
+        if (poll.kind() == PendingReads.Kind.NEWEST) {
             dispatched.addAhead(rank, record);
-            scan.dispatchedAhead(record.offset());
         } else {
             dispatched.add(rank, record);
         }
     }
 
     private long nextRank(@Nullable GroupIndex groups, PendingReads.Poll poll) {
-        if (poll.kind() == PendingReads.Kind.AHEAD) {
-            return scan == null ? log.endOffset() : Math.min(log.endOffset(), scan.nextAhead(dispatched::isAvailable));
+        if (poll.kind() == PendingReads.Kind.NEWEST) {
+            return newMessages.newest(dispatched::isAvailable, log.endOffset());
         }
         if (groups == null) {
             return dispatched.due(log.endOffset());
@@ -381,23 +339,6 @@ final class PartitionContent {
         return found;
     }
 
-    /** See {@link PartitionQueue#browseAhead}. */
-    List<StoredMessage> browseAhead(Set<Long> known, long maxBytes) {
-        List<StoredMessage> found = new ArrayList<>();
-        BacklogScan current = scan;
-        long bytes = 0;
-        long offset = settled.low() - 1;
-        while (current != null && bytes < maxBytes && (offset = current.nextChosen(offset + 1)) < log.endOffset()) {
-            StoredRecord record = known.contains(offset) ? null : unsettledRecord(offset);
-            StoredMessage message = record == null ? null : decode(record);
-            if (message != null) {
-                found.add(message);
-                bytes += message.message().weight();
-            }
-        }
-        return found;
-    }
-
     /** Settles those of the messages that are neither dispatched nor settled, and returns their number. */
     int settleQueued(List<Long> offsets, Settlement settlement) {
         int count = 0;
@@ -458,7 +399,6 @@ final class PartitionContent {
         } else {
             indexes.returned(offset);
             dispatched.release(offset, alternating);
-            requeued();
             limits.becameDue(message.arrivedAtMillis());
         }
     }
@@ -470,13 +410,6 @@ final class PartitionContent {
 
     void recall(long from) {
         dispatched.recall(from);
-        requeued();
-    }
-
-    private void requeued() {
-        if (scan != null) {
-            scan.requeued();
-        }
     }
 
     long deferred() {
@@ -488,7 +421,6 @@ final class PartitionContent {
 
         dispatched.outdated().forEach((offset, reason) -> settle(offset, Settlement.dropped(reason)));
         dispatched.rewind(inflight);
-        requeued();
         indexes.rewound();
         limits.recheckAge();
     }
@@ -575,9 +507,6 @@ final class PartitionContent {
         limits.settled(offset, offset + 1);
         dispatched.forgetDeferred(offset, offset + 1);
         settled.add(offset, bytes, settlement, wasDispatched);
-        if (scan != null) {
-            scan.settled(offset);
-        }
         indexes.removed(offset);
     }
 }

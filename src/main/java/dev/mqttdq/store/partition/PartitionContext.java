@@ -17,7 +17,6 @@ import org.slf4j.LoggerFactory;
 /**
  * The identity and resources of a partition, from its opening to its close.
  *
- * @param scanBudget for the counts of topics, which must take no memory from the indexes of keys and groups
  * @param requestedGroups see {@code PartitionQueue.requestGroup}; owned by the partition's thread
  */
 record PartitionContext(
@@ -31,7 +30,6 @@ record PartitionContext(
         StoreExecutor threads,
         HeapPermits heap,
         IndexBudget indexBudget,
-        IndexBudget scanBudget,
         Set<String> requestedGroups,
         int browsedMessages,
         StallWatch stalls,

@@ -50,7 +50,6 @@ public final class PartitionQueues {
 
     private final HeapPermits heap;
     private final IndexBudget indexBudget;
-    private final IndexBudget scanBudget = new IndexBudget(MemoryBudget.OF_PROCESS.scanBytes());
     private final int browsedMessages;
 
     /** @param clock the time base of message ages */
@@ -114,7 +113,6 @@ public final class PartitionQueues {
                             threads,
                             heap,
                             indexBudget,
-                            scanBudget,
                             new HashSet<>(),
                             browsedMessages,
                             new StallWatch(nanoTime),

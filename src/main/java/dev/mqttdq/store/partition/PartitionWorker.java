@@ -36,10 +36,7 @@ final class PartitionWorker {
     private final RetriedStep checkpointing;
     private final RetriedStep compacting;
 
-    /** Its failure is not reported, because messages are still stored and sent. */
-    private final RetriedStep scanning;
-
-    /** The other steps. If several are failing, the snapshot reports the first. */
+    /** If several steps are failing, the snapshot reports the first. */
     private final List<RetriedStep> steps;
 
     private PartitionState state = PartitionState.OPENING;
@@ -61,7 +58,6 @@ final class PartitionWorker {
         reading = new RetriedStep(context);
         checkpointing = new RetriedStep(context);
         compacting = new RetriedStep(context);
-        scanning = new RetriedStep(context);
         steps = List.of(opening, storing, limiting, reading, checkpointing, compacting);
     }
 
@@ -129,11 +125,6 @@ final class PartitionWorker {
                 open.content().indexes().build();
                 open.enforceLimits();
             }));
-            if (open.content().isScanBehind()) {
-                scanning.attempt(() -> context.withHeapPermit(open.content()::continueScan));
-            } else {
-                scanning.reset();
-            }
             serveReads(open.content());
             checkpointIfDue(open);
             reclaimIfDue(open);
@@ -233,7 +224,6 @@ final class PartitionWorker {
         wait = Math.min(wait, limiting.waitNanos(store.limitsWaitNanos()));
         wait = Math.min(
                 wait, reading.waitNanos(reads.hasPoll() ? store.content().nextDueNanos() : IDLE));
-        wait = Math.min(wait, scanning.waitNanos(store.content().isScanBehind() ? 0 : IDLE));
         wait = Math.min(wait, checkpointing.waitNanos(nanosUntilCheckpoint()));
         return Math.min(wait, compacting.waitNanos(store.log().isReclaimDue() ? 0 : IDLE));
     }
@@ -267,7 +257,6 @@ final class PartitionWorker {
                 return false;
             }
             open.content().indexes().close();
-            open.content().endScan();
             new RetriedStep(context).attempt(open::close);
         }
         appends.failAll();

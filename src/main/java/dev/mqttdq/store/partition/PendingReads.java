@@ -20,7 +20,7 @@ final class PendingReads {
     enum Kind {
         NEXT,
         REQUESTED_GROUPS,
-        AHEAD
+        NEWEST
     }
 
     record Poll(int maxMessages, long maxBytes, Kind kind, Consumer<List<StoredMessage>> listener) {}
@@ -33,7 +33,7 @@ final class PendingReads {
 
     private @Nullable Poll poll;
     private @Nullable Poll groupPoll;
-    private @Nullable Poll aheadPoll;
+    private @Nullable Poll newestPoll;
     private @Nullable Consumer<List<Departure>> departurePoll;
     private long heldFrom = Long.MAX_VALUE;
     private Predicate<StoredMessage> outdated = message -> false;
@@ -51,8 +51,8 @@ final class PendingReads {
         groupPoll = new Poll(maxMessages, maxBytes, Kind.REQUESTED_GROUPS, listener);
     }
 
-    void pollAhead(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
-        aheadPoll = new Poll(maxMessages, maxBytes, Kind.AHEAD, listener);
+    void pollNewest(int maxMessages, long maxBytes, Consumer<List<StoredMessage>> listener) {
+        newestPoll = new Poll(maxMessages, maxBytes, Kind.NEWEST, listener);
     }
 
     void pollDepartures(Consumer<List<Departure>> listener) {
@@ -77,7 +77,7 @@ final class PendingReads {
 
     void withdrawPoll() {
         poll = null;
-        aheadPoll = null;
+        newestPoll = null;
     }
 
     void withdrawAll() {
@@ -97,8 +97,8 @@ final class PendingReads {
         if (groupPoll != null) {
             dispatch(content, groupPoll);
         }
-        if (aheadPoll != null) {
-            dispatch(content, aheadPoll);
+        if (newestPoll != null) {
+            dispatch(content, newestPoll);
         }
         if (poll != null) {
             dispatch(content, poll);
@@ -123,7 +123,7 @@ final class PendingReads {
                 switch (request.kind()) {
                     case NEXT -> poll = null;
                     case REQUESTED_GROUPS -> groupPoll = null;
-                    case AHEAD -> aheadPoll = null;
+                    case NEWEST -> newestPoll = null;
                 }
                 context.callListener(() -> request.listener().accept(batch));
             }

@@ -98,7 +98,7 @@ class NodeCodecTest {
                         true,
                         false,
                         null,
-                        new MessageCounts(10, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0, 0),
+                        new MessageCounts(10, 0, 0, 0, Map.of(), Map.of(), 0, 0, 0, 0, 0),
                         List.of(bufferRow(0, true, false, 3, 0, 0, 0, null)),
                         List.of(connectorRow(1, ConnectorSnapshot.Status.UNKNOWN, 4, 0, 0, null)),
                         LossReport.NONE,

@@ -124,7 +124,7 @@ class DeniedTopicTest {
         for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
             feed.sent(message);
             if (denied.contains(message.message().topic())) {
-                feed.retryLater(message, Duration.ofMillis(20));
+                feed.retryLater(message, Hold.REJECTED, Duration.ofMillis(20));
             } else {
                 delivered
                         .computeIfAbsent(message.message().topic(), topic -> new ArrayList<>())

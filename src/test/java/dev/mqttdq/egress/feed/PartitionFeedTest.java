@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.HeapShare;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Settlement;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The test is the connector: it takes messages and says what became of them. */
@@ -263,8 +265,10 @@ class PartitionFeedTest {
     void retriesARejectedMessageOnlyOnceAfterARewind() {
         append("a", "a");
         take(1);
-        refuse("0a", SOON);
+        refuse("0a", NEVER);
         run(this::loseConnection);
+        assertNothingToSend();
+        run(() -> feed.holds().retry("a", Hold.REJECTED));
 
         assertThat(take(1)).containsExactly("0a");
         assertThat(attempt("0a")).isEqualTo(2);
@@ -273,6 +277,40 @@ class PartitionFeedTest {
         assertThat(take(1)).containsExactly("1a");
         publish("1a");
         assertThat(queue.settled()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(Hold.class)
+    void onOnePartitionAHoldStopsWhatItsScopeSays(Hold why) {
+        feed.orderedAs(new PartitionFeeds.Source(queue, true, List.of(), () -> false));
+        append("a", "b", "a");
+        take(1);
+
+        run(() -> feed.hold(message("0a"), why, NEVER));
+
+        if (why.scope == Hold.Scope.TOPIC) {
+            assertThat(take(1)).containsExactly("1b");
+        }
+        assertNothingToSend();
+        assertThat(onLoop(() -> feed.holds().reasons())).containsExactly(why);
+    }
+
+    @Test
+    void aStoppedPartitionIsRetriedWithOneMessageAndContinuesInOrder() {
+        feed.orderedAs(new PartitionFeeds.Source(queue, true, List.of(), () -> false));
+        append("a", "b", "a");
+        take(2);
+        run(() -> feed.retryLater(inflight("0a"), Hold.NO_SUBSCRIBER, null));
+        run(() -> feed.retryLater(inflight("1b"), Hold.NO_SUBSCRIBER, null));
+        assertNothingToSend();
+
+        run(() -> feed.holds().retry(OrderKey.ALL, Hold.NO_SUBSCRIBER));
+
+        assertThat(take(1)).containsExactly("0a");
+        assertNothingToSend();
+        run(() -> feed.holds().retryEnded(message("0a")));
+        publish("0a");
+        assertThat(take(2)).containsExactly("1b", "2a");
     }
 
     @Test
@@ -295,7 +333,6 @@ class PartitionFeedTest {
         queue.hold();
         refuse("0a", SOON);
         await("the message is asked for").until(() -> queue.heldAnswers() == 1);
-        now.set(SOON.toNanos());
         run(this::loseConnection);
         queue.letGo();
 
@@ -317,7 +354,7 @@ class PartitionFeedTest {
                 .until(() -> onLoop(() -> {
                     feed.replenish(large);
                     for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
-                        feed.retryLater(message, NEVER);
+                        feed.retryLater(message, Hold.REJECTED, NEVER);
                     }
                     return feed.isExhausted();
                 }));
@@ -355,7 +392,7 @@ class PartitionFeedTest {
                         case 0 -> feed.settle(pending, Settlement.PUBLISHED);
                         case 1 -> {
                             refused.add(pending.offset());
-                            feed.retryLater(pending, Duration.ofMillis(random.nextInt(3)));
+                            feed.retryLater(pending, Hold.REJECTED, Duration.ofMillis(random.nextInt(3)));
                         }
                         default -> {}
                     }
@@ -468,7 +505,7 @@ class PartitionFeedTest {
         StoredMessage message = onLoop(counted::next);
         run(() -> {
             counted.sent(message);
-            counted.retryLater(message, Duration.ZERO);
+            counted.retryLater(message, Hold.REJECTED, Duration.ZERO);
         });
         await().until(counted::hasNext);
         StoredMessage again = onLoop(counted::next);
@@ -600,7 +637,7 @@ class PartitionFeedTest {
     }
 
     private void refuse(String name, Duration delay) {
-        run(() -> feed.retryLater(inflight(name), delay));
+        run(() -> feed.retryLater(inflight(name), Hold.REJECTED, delay));
     }
 
     private int attempt(String name) {

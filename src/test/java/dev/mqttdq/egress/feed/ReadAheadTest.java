@@ -2,63 +2,62 @@ package dev.mqttdq.egress.feed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.StoredMessage;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.function.LongPredicate;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReadAheadTest {
 
-    private final ReadAhead readAhead = new ReadAhead();
+    private final AttemptHistory attempts = new AttemptHistory();
+    private final ReadAhead readAhead = new ReadAhead(attempts);
 
-    @Test
-    void messagesGoAheadInTheOrderOfReading() {
-        readAhead.addHistory(List.of(message(1, "busy")));
-        readAhead.addAhead(List.of(message(90, "alarm"), message(5, "rare")), any -> true);
-
-        assertThat(sent(false, any -> false)).containsExactly(90L, 5L, 1L);
+    @BeforeEach
+    void read() {
+        readAhead.history.addAll(List.of(message(10), message(11), message(12)));
+        readAhead.live.addAll(List.of(message(90), message(91)));
+        readAhead.resumed.add(message(1));
     }
 
     @Test
-    void earlierMessagesOfATopicGoAheadWithIt() {
-        readAhead.addHistory(List.of(message(1, "busy"), message(2, "rare"), message(3, "rare")));
-        readAhead.addAhead(List.of(message(90, "alarm"), message(50, "rare")), any -> true);
-
-        assertThat(sent(false, any -> false)).containsExactly(90L, 2L, 3L, 50L, 1L);
+    void resumedMessagesPrecedeNewOnesAndTheHistory() {
+        assertThat(sent(false)).containsExactly(1L, 90L, 91L, 10L, 11L, 12L);
     }
 
     @Test
-    void theHistoryTakesItsTurnOnlyIfItIsOlderThanAllThatGoAhead() {
-        readAhead.addAhead(List.of(message(90, "busy"), message(1, "rare"), message(91, "busy")), any -> false);
-        readAhead.addHistory(List.of(message(2, "rare"), message(3, "busy")));
-
-        assertThat(sent(true, any -> false)).containsExactly(90L, 1L, 2L, 91L, 3L);
+    void theHistoryCanHaveEverySecondTurn() {
+        assertThat(sent(true)).containsExactly(1L, 90L, 10L, 91L, 11L, 12L);
     }
 
     @Test
-    void urgentHistoryGoesFirstButKeepsTheOrderOfItsTopic() {
-        readAhead.addAhead(List.of(message(2, "rare"), message(50, "other")), any -> true);
-        readAhead.addHistory(List.of(message(1, "busy"), message(3, "rare"), message(4, "busy")));
+    void suspectsPrecedeAllOthers() {
+        attempts.suspect(11);
+        attempts.suspect(90);
 
-        assertThat(sent(false, offset -> offset <= 3)).containsExactly(1L, 2L, 3L, 50L, 4L);
+        assertThat(sent(false)).containsExactly(90L, 10L, 11L, 1L, 91L, 12L);
     }
 
-    private List<Long> sent(boolean alternates, LongPredicate isUrgent) {
+    private List<Long> sent(boolean alternates) {
         List<Long> offsets = new ArrayList<>();
         while (!readAhead.isEmpty()) {
-            offsets.add(readAhead.poll(alternates, isUrgent).offset());
+            Deque<StoredMessage> line = readAhead.nextLine(alternates);
+            offsets.add(line.element().offset());
+            attempts.forget(line.element().offset());
+            readAhead.take(line);
         }
         return offsets;
     }
 
-    private static StoredMessage message(long offset, String topic) {
+    private static StoredMessage message(long offset) {
         return new StoredMessage(
                 offset,
-                new ApplicationMessage(topic, new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
+                new ApplicationMessage("t", new byte[0], Qos.AT_LEAST_ONCE, false, 0, MessageProperties.NONE),
                 null);
     }
 }

@@ -1,0 +1,226 @@
+package dev.mqttdq.egress.feed;
+
+import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.OrderKey;
+import dev.mqttdq.store.StoredMessage;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records which keys of a partition are held, and why. A key is a topic, a Sparkplug edge node, or {@link OrderKey#ALL}
+ * for the whole partition. The {@link PartitionFeed} and the status both read it. Holds survive a reconnect, but not a
+ * restart. Belongs to the connector's loop.
+ */
+public final class Holds {
+
+    /** The status shows one problem. The others take its place when its key is released. */
+    private static final int MAX_REPORTS_PER_REASON = 16;
+
+    /**
+     * The state of one key for one reason.
+     *
+     * <pre>
+     *  not held --hold--&gt; WAITING --retry, or the delay ends--&gt; RETRYING --delivered--&gt; not held
+     *                        ^-------------- hold again --------------'
+     * </pre>
+     *
+     * A release ends either state. A reason without a {@link Hold#cause} is released when its delay ends.
+     */
+    private enum State {
+        /** No message of the key is sent. */
+        WAITING,
+        /** Its first message is sent again. The status names the reason until the remote accepts a message. */
+        RETRYING
+    }
+
+    private static final class Entry {
+        State state = State.RETRYING;
+        long firstOffset;
+
+        /** Ends the delay; null if only a call of {@link #retry} or {@link #release} ends the wait. */
+        @Nullable
+        Future<?> timer;
+
+        void cancelTimer() {
+            if (timer != null) {
+                timer.cancel(false);
+            }
+        }
+    }
+
+    private final SerialLoop loop;
+    private final Predicate<Hold> stopsPartition;
+    private final Consumer<String> onResume;
+
+    /** By reason and key. A reason without keys is absent, so that a healthy partition needs no lookups. */
+    private final Map<Hold, Map<String, Entry>> entries = new EnumMap<>(Hold.class);
+
+    /** The problems for the status, by reason and key. */
+    private final Map<Hold, Map<String, DeliveryProblem>> reports = new EnumMap<>(Hold.class);
+
+    /**
+     * @param stopsPartition whether all topics wait for this reason
+     * @param onResume receives a key that has stopped waiting for one of its reasons
+     */
+    Holds(SerialLoop loop, Predicate<Hold> stopsPartition, Consumer<String> onResume) {
+        this.loop = loop;
+        this.stopsPartition = stopsPartition;
+        this.onResume = onResume;
+    }
+
+    /** The key of the messages that wait with this one for this reason. */
+    public String keyOf(StoredMessage message, Hold why) {
+        return stopsPartition.test(why) ? OrderKey.ALL : ParkedTopics.keyOf(message);
+    }
+
+    /** Holds the key of a message until {@link #retry} or {@link #release}. */
+    public void hold(StoredMessage first, Hold why) {
+        hold(first, why, null);
+    }
+
+    /** Holds the key of a message for a delay. A key that already waits for this reason keeps its earlier delay. */
+    public void hold(StoredMessage first, Hold why, @Nullable Duration delay) {
+        String key = keyOf(first, why);
+        Entry entry = entries.computeIfAbsent(why, any -> new HashMap<>()).computeIfAbsent(key, any -> new Entry());
+        if (entry.state != State.WAITING) {
+            entry.state = State.WAITING;
+            entry.firstOffset = first.offset();
+            entry.timer = delay == null ? null : loop.schedule(delay, () -> retry(key, why));
+        }
+    }
+
+    /** Lets the status name a hold until it ends. */
+    public void report(StoredMessage held, Hold why, String event) {
+        String key = keyOf(held, why);
+        Map<String, DeliveryProblem> problems = reports.computeIfAbsent(why, any -> new LinkedHashMap<>());
+        if (why.cause != null && (problems.size() < MAX_REPORTS_PER_REASON || problems.containsKey(key))) {
+            String scope =
+                    key.equals(OrderKey.ALL) ? "; all later messages wait, because the bridge has one partition" : "";
+            problems.put(key, new DeliveryProblem(why.cause, event + scope));
+        }
+    }
+
+    /** Ends a wait, so that the key's first message is sent again. */
+    public void retry(String key, Hold why) {
+        Entry entry = find(key, why);
+        if (why.cause == null) {
+            release(key, why);
+        } else if (entry != null && entry.state == State.WAITING) {
+            entry.cancelTimer();
+            entry.state = State.RETRYING;
+            onResume.accept(key);
+        }
+    }
+
+    public void release(String key, Hold why) {
+        Map<String, Entry> keys = entries.get(why);
+        Entry entry = keys == null ? null : keys.remove(key);
+        if (keys == null || entry == null) {
+            return;
+        }
+        if (keys.isEmpty()) {
+            entries.remove(why);
+        }
+        if (reports.containsKey(why)) {
+            reports.get(why).remove(key);
+        }
+        entry.cancelTimer();
+        onResume.accept(key);
+    }
+
+    /** @param test receives each key that is held for this reason, and the offset of the message that caused it */
+    void releaseIf(Hold why, BiPredicate<String, Long> test) {
+        entries.getOrDefault(why, Map.of()).entrySet().stream()
+                .filter(held -> test.test(held.getKey(), held.getValue().firstOffset))
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(key -> release(key, why));
+    }
+
+    /** The message is delivered or dead-lettered, which ends the retries of its key. */
+    void retryEnded(StoredMessage message) {
+        if (entries.isEmpty()) {
+            return;
+        }
+        for (Hold why : reasons()) {
+            String key = keyOf(message, why);
+            // A dead letter does not end a hang-up, because the next message may close the connection too.
+            if (why != Hold.HUNG_UP && isRetrying(key, why)) {
+                release(key, why);
+            }
+        }
+    }
+
+    /** A retry that was granted by a call is over, because its message has returned to the store. */
+    void rewound() {
+        entries.values().stream()
+                .flatMap(keys -> keys.values().stream())
+                .filter(entry -> entry.timer == null)
+                .forEach(entry -> entry.state = State.WAITING);
+    }
+
+    void close() {
+        entries.values().forEach(keys -> keys.values().forEach(Entry::cancelTimer));
+    }
+
+    private @Nullable Entry find(String key, Hold why) {
+        return entries.getOrDefault(why, Map.of()).get(key);
+    }
+
+    public boolean contains(String key, Hold why) {
+        return find(key, why) != null;
+    }
+
+    public boolean isRetrying(String key, Hold why) {
+        Entry entry = find(key, why);
+        return entry != null && entry.state == State.RETRYING;
+    }
+
+    /** Whether the key waits or is being retried, for any reason. */
+    boolean contains(String key) {
+        return !entries.isEmpty() && entries.values().stream().anyMatch(keys -> keys.containsKey(key));
+    }
+
+    boolean isWaiting(String key) {
+        return !entries.isEmpty() && !of(key).isEmpty();
+    }
+
+    /** The reasons for which the key waits. */
+    Set<Hold> of(String key) {
+        Set<Hold> reasons = reasons();
+        reasons.removeIf(why -> !contains(key, why) || isRetrying(key, why));
+        return reasons;
+    }
+
+    /** Up to this many keys that wait for the reason. */
+    List<String> waiting(Hold why, int limit) {
+        return entries.getOrDefault(why, Map.of()).keySet().stream()
+                .filter(key -> !isRetrying(key, why))
+                .limit(limit)
+                .toList();
+    }
+
+    /** The reasons for which any key is held. */
+    public Set<Hold> reasons() {
+        Set<Hold> reasons = EnumSet.noneOf(Hold.class);
+        reasons.addAll(entries.keySet());
+        return reasons;
+    }
+
+    /** A reported problem of a key that is held for this reason; null if there is none. */
+    public @Nullable DeliveryProblem problem(Hold why) {
+        Map<String, DeliveryProblem> problems = reports.getOrDefault(why, Map.of());
+        return problems.isEmpty() ? null : problems.values().iterator().next();
+    }
+}
