@@ -156,23 +156,33 @@ final class RemoteLink {
     }
 
     private long windowOf(Member member, long now) {
-        long total = 0;
-        long uncontested = 0;
-        List<Member> contenders = new ArrayList<>();
-        for (Member other : members) {
-            total += other.inflightBytes;
-            if (other == member || other.wantsWindow) {
-                contenders.add(other);
-            } else {
-                uncontested += other.inflightBytes;
-            }
-        }
-        if (total == 0) {
+        if (members.stream().allMatch(other -> other.inflightBytes == 0)) {
             controller.idle(now);
         }
         long window = controller.windowBytes();
+        long used = 0;
+        long uncontested = 0;
+        List<Member> contenders = new ArrayList<>();
+        for (Member other : members) {
+            long bytes = other == member ? 0 : countedBytes(other, member, window);
+            used += bytes;
+            if (other == member || other.wantsWindow) {
+                contenders.add(other);
+            } else {
+                uncontested += bytes;
+            }
+        }
         long share = (long) ((window - uncontested) * shares(contenders).applyAsDouble(member));
-        return Math.min(share, member.inflightBytes + window - total);
+        return Math.min(share, window - used);
+    }
+
+    /**
+     * The bytes of another connection that reduce this one's window. Any connection can exceed its share with one large
+     * message. Only a higher priority may thereby limit the others to one message per round trip.
+     */
+    private static long countedBytes(Member other, Member member, long window) {
+        boolean isLargeOfPeer = other.priority == member.priority && other.inflightBytes > window;
+        return isLargeOfPeer || other.priority < member.priority ? 0 : other.inflightBytes;
     }
 
     /**
