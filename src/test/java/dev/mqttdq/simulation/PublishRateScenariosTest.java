@@ -47,6 +47,35 @@ class PublishRateScenariosTest {
         assertThat(site.cloud.published("#")).hasSizeBetween(19, 21);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "bridges.up.max_publish_rate = 0.01",
+                "bridges.up.max_publish_rate = 0.1",
+                "bridges.up { max_publish_rate = 0.01, buffer_pool_size = 1 }",
+                "bridges.up { max_publish_rate = 0.01, queue.keep = latest }",
+                "bridges.up { max_publish_rate = 0.01, batch { topic = b, receipts = false, max_bytes = 1KB } }",
+                "remotes.cloud.max_bytes_per_second = 1KB"
+            })
+    void aBridgeThatWaitsForItsOwnRateDoesNotBlameTheRemote(String limit) {
+        site.start(UNLIMITED + limit);
+
+        for (int second = 0; second < 240; second++) {
+            if (second % 20 == 0) {
+                site.local.publish("a/" + second % 7, "x".repeat(limit.contains("bytes_per") ? 100_000 : 10));
+            }
+            if (second == 45) {
+                site.uplink.cut();
+                site.run(ofSeconds(5));
+            }
+            site.run(ofSeconds(1));
+            assertThat(site.bridge("up").statusReason())
+                    .as("after %d s", second)
+                    .isNull();
+            assertThat(String.valueOf(site.bridge("up").advice())).doesNotContain("throughput to the remote");
+        }
+    }
+
     @Test
     void aBacklogThatOnlyItsMaximumAgeKeepsFromGrowingIsReported() {
         site.start(LIMITED + "bridges.up.queue.max_age = 20s");

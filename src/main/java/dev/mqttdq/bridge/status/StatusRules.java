@@ -196,6 +196,9 @@ public final class StatusRules {
                     + " mqtt.max_awaiting_rel, with profile_limits.max_inflight_qos2 here), raise pool_size and"
                     + " buffer_pool_size, or set batch.topic";
         }
+        if (bridge.outlook().fullAt() != null && bridge.link().bottleneck() == Bottleneck.RATE_LIMIT) {
+            return "The backlog is growing behind a rate limit: raise max_publish_rate, or the remote's max_bytes_per_second";
+        }
         if (bridge.outlook().fullAt() != null) {
             return "The backlog is growing: increase throughput to the remote, or raise queue.max_total_bytes";
         }
