@@ -2,6 +2,7 @@ package dev.mqttdq.egress.retry;
 
 import dev.mqttdq.mqtt.client.RetryTurns;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -19,12 +20,19 @@ public final class RetrySlots {
     /** The interval grows by this step with each hang-up, while the remote accepts nothing. */
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
+    /**
+     * An untested topic gets at least one in this many slots. It may be healthy, and the expired timeouts of many poison
+     * topics would otherwise take every slot for ever.
+     */
+    private static final int SLOTS_PER_UNTESTED = 5;
+
     /** The senders that have a retry due. */
     private final RetryTurns senders = new RetryTurns();
 
     private long nextSlotNanos;
     private long releasedAtNanos;
     private int hangUpsInARow;
+    private int slotsSinceUntested;
 
     /** Atomic, because each message reads it. */
     private final AtomicInteger parkedTopics = new AtomicInteger();
@@ -47,11 +55,14 @@ public final class RetrySlots {
         if (!ready && senders.contains(sender)) {
             return null;
         }
-        T due = parked.get().entrySet().stream()
+        boolean prefersUntested = slotsSinceUntested >= SLOTS_PER_UNTESTED - 1;
+        Comparator<HangUp> order = Comparator.<HangUp, Boolean>comparing(
+                        hangUp -> !(prefersUntested && hangUp.isUntested()))
+                .thenComparing(HangUp.retryOrder(now));
+        Map.Entry<T, HangUp> due = parked.get().entrySet().stream()
                 .filter(entry -> now - entry.getValue().retryAtNanos() >= 0
                         || releasedAtNanos - entry.getValue().lastNanos() > 0)
-                .min(Map.Entry.comparingByValue(HangUp.retryOrder(now)))
-                .map(Map.Entry::getKey)
+                .min(Map.Entry.comparingByValue(order))
                 .orElse(null);
         if (due != null) {
             senders.join(sender);
@@ -61,9 +72,10 @@ public final class RetrySlots {
             }
             bridges.use(this, now);
             postpone(now);
+            slotsSinceUntested = due.getValue().isUntested() ? 0 : Math.min(SLOTS_PER_UNTESTED, slotsSinceUntested + 1);
         }
         senders.leave(sender);
-        return due;
+        return due == null ? null : due.getKey();
     }
 
     /** Leaves the other topics some time before a retry may close the connection again. */
