@@ -99,7 +99,9 @@ public record ConnectionSettings(
         return with(options.withServer(server));
     }
 
-    /** The settings of an extra connection that leaves no will and, if the session is persistent, does not change it. */
+    /**
+     * The settings of an extra connection that leaves no will and, if the session is persistent, does not change it.
+     */
     public ConnectionSettings passive() {
         return withWill(null)
                 .with(options.withMarker(null)

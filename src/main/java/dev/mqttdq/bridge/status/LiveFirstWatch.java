@@ -6,7 +6,9 @@ import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the messages that {@code live_first} has sent ahead of a backlog, and reports those that wait. Thread-safe. */
+/**
+ * Counts the messages that {@code live_first} has sent ahead of a backlog, and reports those that wait. Thread-safe.
+ */
 public final class LiveFirstWatch {
 
     /** A backlog whose oldest message is younger than this has ended. */

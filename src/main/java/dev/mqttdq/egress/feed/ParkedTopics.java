@@ -24,9 +24,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Sets aside the messages of the topics that have a {@link Hold}, while the other topics of the partition continue. Only
- * offsets are kept; the messages are read again, in order, when their topic resumes. The topics of a Sparkplug edge
- * node are parked as one. Belongs to the connector's loop.
+ * Sets aside the messages of the topics that have a {@link Hold}, while the other topics of the partition continue.
+ * Only offsets are kept; the messages are read again, in order, when their topic resumes. The topics of a Sparkplug
+ * edge node are parked as one. Belongs to the connector's loop.
  *
  * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store,
  * and recalled once the parked messages of the topic are settled.

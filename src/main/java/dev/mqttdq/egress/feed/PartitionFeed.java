@@ -105,7 +105,9 @@ public final class PartitionFeed {
 
     // The state that a rewind resets.
     private final ReadAhead readAhead = new ReadAhead(attempts);
-    /** The offsets of the messages that were sent before a hold stopped the partition. A rewind makes them due again. */
+    /**
+     * The offsets of the messages that were sent before a hold stopped the partition. A rewind makes them due again.
+     */
     private final Set<Long> withheld = new HashSet<>();
     /** The new messages that a close has interrupted. They stay in memory at the next rewind, to go first again. */
     private final List<StoredMessage> interruptedLive = new ArrayList<>();

@@ -46,7 +46,10 @@ public final class FlowControl {
         return wait == 0;
     }
 
-    /** After a failed {@link #acquire}, leaves the next permit to a connection that has a new message for {@code live_first}. */
+    /**
+     * After a failed {@link #acquire}, leaves the next permit to a connection that has a new message for {@code
+     * live_first}.
+     */
     public void yieldPermit() {
         throttledUntil += YIELD_NANOS;
     }

@@ -8,8 +8,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that
- * want more take part, so no capacity is wasted. An idle connection may send one message of any size: an alarm waits only
- * for the link's own short queue, and no connection has to wake another. Thread-safe; connections call it once per
+ * want more take part, so no capacity is wasted. An idle connection may send one message of any size: an alarm waits
+ * only for the link's own short queue, and no connection has to wake another. Thread-safe; connections call it once per
  * batch.
  */
 final class RemoteLink {
@@ -43,7 +43,10 @@ final class RemoteLink {
         private boolean wantsWindow;
         private long inflightBytes;
 
-        /** Whether it has messages of a known topic whose subscriber has not been seen since the connect. Set without the lock. */
+        /**
+         * Whether it has messages of a known topic whose subscriber has not been seen since the connect. Set without
+         * the lock.
+         */
         volatile boolean awaitsSubscriber;
 
         /** Bytes sent that the rate cap has not covered yet. */

@@ -21,8 +21,8 @@ public final class RetrySlots {
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
     /**
-     * An untested topic gets at least one in this many slots. It may be healthy, and the expired timeouts of many poison
-     * topics would otherwise take every slot for ever.
+     * An untested topic gets at least one in this many slots. It may be healthy, and the expired timeouts of many
+     * poison topics would otherwise take every slot for ever.
      */
     private static final int SLOTS_PER_UNTESTED = 5;
 

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Keeps a large message from restarting without end on a link that is cut before it can arrive. MQTT cannot resume a
  * packet, so each attempt costs all the bytes sent so far.
  *
- * <p>After two interruptions, the message and the later ones of its order key wait until a connection has lasted twice as long as its longest
- * attempt. Without such a connection, it gets one attempt an hour; a smaller message gets them more often. Belongs to
- * the connector's loop.
+ * <p>After two interruptions, the message and the later ones of its order key wait until a connection has lasted twice
+ * as long as its longest attempt. Without such a connection, it gets one attempt an hour; a smaller message gets them
+ * more often. Belongs to the connector's loop.
  */
 final class InterruptedTransfers {
 

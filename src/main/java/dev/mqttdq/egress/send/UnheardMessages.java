@@ -27,7 +27,9 @@ final class UnheardMessages {
     /** Each probe can run a rule at the remote again, so the interval doubles up to this. */
     private static final long MAX_PROBE_NANOS = Duration.ofSeconds(16).toNanos();
 
-    /** A partition stops waiting as a whole at this part of its size limit, or it would drop messages of other topics. */
+    /**
+     * A partition stops waiting as a whole at this part of its size limit, or it would drop messages of other topics.
+     */
     private static final double NEARLY_FULL = 0.9;
 
     private record Key(PartitionFeed feed, String key) {

@@ -87,7 +87,9 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
     }
 
-    /** A primary server without persistence loses the session whenever it fails, so this does not degrade the status. */
+    /**
+     * A primary server without persistence loses the session whenever it fails, so this does not degrade the status.
+     */
     public void primaryLacksSession() {
         Warning lost = WarningKind.SESSION_LOST.with(
                 "the primary server of %s did not have the session '%s', so messages published there before the return are missed"

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The real limits and headroom over logs that are only numbers, so that volumes of 128 MB to 4 TB fit into a test.
- * A log acts only when it receives a message or its own timer is due, and a third of the volumes free deleted files late.
- * {@link AutomaticLimitTest} shows that real logs drop, and count, what these limits ask for.
+ * A log acts only when it receives a message or its own timer is due, and a third of the volumes free deleted files
+ * late. {@link AutomaticLimitTest} shows that real logs drop, and count, what these limits ask for.
  */
 class VolumeSharingPropertyTest {
 
