@@ -143,6 +143,7 @@ class StandbyScenariosTest {
     @Test
     void aSessionAtAFailedStandbyIsEndedWhenItIsBackEvenAfterARestart() {
         startAndFailOver(false, "");
+        assertThatBothDirectionsUse(standby);
         primary.setState(UP);
         standby.setState(REFUSING);
         boat.run(30);

@@ -116,7 +116,7 @@ class StandbySeedsTest {
             readings.add(boat.reading());
             if (boat.primary.isUp() || cluster) {
                 kept.add(boat.primary.command());
-            } else if (boat.standby.isUp() && boat.subscribedAt == boat.standby) {
+            } else if (boat.standby.isUp() && boat.receivesFromStandby) {
                 keptByStandby.add(boat.standby.command());
             }
             keepPublishing();

@@ -16,8 +16,8 @@ final class StandbySite implements AutoCloseable {
     final Server primary;
     final Server standby;
 
-    /** The server at which the site has last subscribed. */
-    Server subscribedAt;
+    /** Whether the site has subscribed at the standby, and has not begun to return to the primary since. */
+    boolean receivesFromStandby;
 
     private Link.State linkState = Link.State.UP;
     private String settings = "";
@@ -57,7 +57,15 @@ final class StandbySite implements AutoCloseable {
         @Override
         public Verdict onSubscribe(ModelConnection connection, MqttTopicSubscription request) {
             if (transports.contains(connection.transport)) {
-                subscribedAt = this;
+                receivesFromStandby = this == standby;
+            }
+            return Verdict.ACCEPT;
+        }
+
+        @Override
+        public Verdict onConnect(ModelConnection connection) {
+            if (this == primary && transports.contains(connection.transport)) {
+                receivesFromStandby = false;
             }
             return Verdict.ACCEPT;
         }

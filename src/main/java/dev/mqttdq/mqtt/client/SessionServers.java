@@ -115,9 +115,10 @@ public final class SessionServers {
         if (!server.equals(last())) {
             servers.removeIf(earlier -> earlier.equals(server) || !keepsMessages(earlier));
             servers.add(0, server);
-            save.accept(servers);
             retries.reset();
         }
+        // Also without a change, so that the stored list loses the servers that an edit has removed.
+        save.accept(servers);
         scheduleCleanup(accepted, settings.passive());
     }
 
