@@ -30,7 +30,9 @@ export function ofBridge(bridge) {
   if (FINE.includes(tone)) {
     return tone === 'ok' && bridge.dead_letters > 0 ? {
       names: [bridge.name], place: addressOf.bridge, tone: 'partial', dead: bridge.dead_letters, through: bridge.drained_at,
-      what: 'Undelivered messages are kept', todo: 'Fix the cause and resend the dead letters, or delete them',
+      what: 'Undelivered messages are kept', todo: bridge.last_dead_letter?.includes(': late: ') || bridge.drop_by_reason?.late > 0
+        ? 'Late messages cannot be resent. Publish them again at the source if they are still wanted, and delete the dead letters'
+        : 'Fix the cause and resend the dead letters, or delete them',
     } : null;
   }
   const {name, since, full_at: full, full_cause: cause, drained_at: through, losing, dead_letters: dead} = bridge;

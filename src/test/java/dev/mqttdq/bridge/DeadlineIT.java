@@ -14,6 +14,7 @@ import dev.mqttdq.testkit.TcpProxy;
 import dev.mqttdq.testkit.WholeFile;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -169,6 +170,10 @@ class DeadlineIT {
         assertThatNoOldCommandRan();
         assertThat(service.bridge("commands").at("/drop_by_reason/late").asInt())
                 .isPositive();
+        HttpResponse<String> resend = service.queues()
+                .send("POST", "/plugin_api/emqx_bridge_mqtt_dq/bridges/commands/messages/resend?topic=%23", "");
+        assertThat(resend.statusCode()).isEqualTo(409);
+        assertThat(resend.body()).contains("publish it again at remote 'cloud'");
     }
 
     @Test

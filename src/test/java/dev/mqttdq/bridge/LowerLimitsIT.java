@@ -46,6 +46,13 @@ class LowerLimitsIT {
 
                 assertThat(losses(service, base + "bridges.up.queue { max_age = 1h, max_total_bytes = 5MB }"))
                         .isEmpty();
+                assertThat(
+                                losses(
+                                        service,
+                                        base
+                                                + "remotes.hq.server = \"127.0.0.1:1\", bridges.up { source = hq, deadline = 30s }"))
+                        .anyMatch(loss ->
+                                loss.contains("dead-letters about 2000 of its 2000 queued messages (deadline)"));
                 assertThat(losses(service, base + "bridges.up { strip_prefix = a/, remote_topic = \"${topic.2}\" }"))
                         .singleElement()
                         .asString()

@@ -105,6 +105,11 @@ abstract class MessagesController {
         }
 
         @Override
+        void requireAcceptsOldMessages(String name) {
+            refuseWithDeadline(configuration(), name);
+        }
+
+        @Override
         Function<String, ExportOrigin> origins(String name) {
             return ExportOrigin.ofBridge(configuration(), name);
         }
@@ -239,6 +244,20 @@ abstract class MessagesController {
 
     abstract ImportChecks importChecks(String name);
 
+    /** Throws if a resent or imported message could never be delivered. */
+    void requireAcceptsOldMessages(String name) {}
+
+    /** Such a bridge would make a dead letter of each message that does not come straight from its source. */
+    static void refuseWithDeadline(Configuration configuration, String name) {
+        BridgeSettings bridge = configuration.bridges().get(name);
+        if (bridge != null && bridge.hasDeadline()) {
+            throw new ResponseStatusException(
+                    HttpStatus.CONFLICT,
+                    "Bridge %s has a deadline, which a resent, replayed or imported message cannot meet. If it is still wanted, publish it again at %s"
+                            .formatted(name, bridge.source().displayName()));
+        }
+    }
+
     abstract Function<String, ExportOrigin> origins(String name);
 
     abstract SearchNotes notes(String name, MessageQuery query);
@@ -369,6 +388,7 @@ abstract class MessagesController {
         if (id != null && !id.matches("[\\w-]{1,64}")) {
             throw badRequest("id must be up to 64 letters, digits, - and _");
         }
+        requireAcceptsOldMessages(name);
         String idAtTarget = id == null ? null : request.getRequestURI() + " " + id;
         return PluginApi.json(imports.run(
                 request.getInputStream(), firstLine, idAtTarget, contents.apply(name), importChecks(name), dryRun));
@@ -384,6 +404,7 @@ abstract class MessagesController {
             HttpServletRequest request) {
         QueueContents messages = contents.apply(name);
         requireOneSelector(id, query);
+        requireAcceptsOldMessages(name);
         Resending resending = new Resending(messages);
         boolean forwarded = "waiting".equals(query.state());
         ToIntFunction<List<Found>> action = forwarded ? sendingBack(resending) : resending::resend;

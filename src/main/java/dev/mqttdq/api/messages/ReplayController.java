@@ -97,6 +97,7 @@ class ReplayController {
     ResponseEntity<ReplayStatus> start(
             @PathVariable String bridge, Query query, @RequestParam(required = false) @Nullable String cursor) {
         Replays replays = replays(bridge);
+        MessagesController.refuseWithDeadline(configurations.current().configuration(), bridge);
         if (query.from() == null || query.from().isEmpty()) {
             throw badRequest("from is required, so that no request replays everything by mistake");
         }

@@ -118,6 +118,7 @@ final class LossForecast implements ConfigurationListener {
                         ofBacklogLimits(present, next),
                         ofNearlyFull(present, next),
                         ofInterval(present, next),
+                        ofDeadline(present, next),
                         ofExclusions(present, next, candidate),
                         ofTopics(present, next),
                         ofDestination(present, next),
@@ -274,6 +275,16 @@ final class LossForecast implements ConfigurationListener {
                         next.topicInterval().compareTo(present.topicInterval()) > 0,
                         "topic_interval_ms",
                         stored -> stored.thinned(next.topicInterval(), clock))
+                .describe();
+    }
+
+    /** Messages that were stored without a deadline have no known age, so they are all late. */
+    private Optional<String> ofDeadline(BridgeSettings present, BridgeSettings next) {
+        return onBacklog(present, "dead-letters")
+                .addIf(
+                        ageLimit(next.deadline()) < ageLimit(present.deadline()),
+                        "deadline",
+                        stored -> present.hasDeadline() ? stored.olderThan(next.deadline(), clock) : stored.messages())
                 .describe();
     }
 

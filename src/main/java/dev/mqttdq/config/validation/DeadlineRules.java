@@ -41,7 +41,9 @@ final class DeadlineRules {
             return "needs a source that is a name in remotes; use queue.max_age with source = " + source.name();
         }
         if (source.link().clientid() != null) {
-            return "needs a connection of its own, which " + source.key() + ".clientid does not allow";
+            return "needs a connection of its own, which " + source.key()
+                    + ".clientid does not allow. Remove that line; each bridge then connects with a client ID of its own,"
+                    + " which the broker must allow";
         }
         if (configuration.cluster().enabled()) {
             return "cannot be set if cluster.enabled is true, because a shared subscription hides how long a message"
@@ -51,7 +53,9 @@ final class DeadlineRules {
             return "cannot be set with a $queue/ filter, because the broker's queue hides how long a message has waited";
         }
         if (bridge.restoreRetained()) {
-            return "cannot be set with restore_retained, because a retained message may be of any age";
+            return "cannot be set with restore_retained, because a retained message may be of any age. Remove bridges."
+                    + bridge.name() + ".restore_retained; messages that were retained while the bridge was away then no"
+                    + " longer arrive. To keep those, give their topics a second bridge without a deadline";
         }
         if (bridge.unbatch() || bridge.batch().isEnabled()) {
             return "cannot be set with unbatch or batch.topic; give commands a bridge without batches";

@@ -33,9 +33,9 @@ class DeadlineRulesTest {
     @CsvSource(delimiter = '|', textBlock = """
             bridges.c { source = local, remote = hq }            | use queue.max_age with source = local
             bridges.c { source = listener, remote = hq }         | use queue.max_age with source = listener
-            remotes.hq.clientid = device                         | a connection of its own
+            remotes.hq.clientid = device                         | clientid does not allow. Remove that line; each bridge then
             bridges.c.filter_topic = "$queue/jobs/commands/#"    | $queue/ filter
-            bridges.c.restore_retained = true                    | restore_retained
+            bridges.c.restore_retained = true                    | Remove bridges.c.restore_retained; messages that were retained
             bridges.c.unbatch = true                             | without batches
             bridges.c.batch { topic = b, receipts = true }       | without batches
             bridges.c.remote_session = persistent                | remote_session
