@@ -320,7 +320,8 @@ final class BridgeCounters {
                         settings.enable() ? source.warnings() : List.of(),
                         source.sessionsLost(),
                         source.brokerDrops(),
-                        source.echoes()),
+                        source.echoes(),
+                        source.deadlineGaps().toMillis()),
                 LinkReport.of(flow, bytesSent.sum()),
                 settings.batch().isEnabled() || settings.unbatch() ? batches.get() : null,
                 null);

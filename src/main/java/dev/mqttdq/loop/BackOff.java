@@ -16,7 +16,7 @@ public final class BackOff {
     /** The delay of cheap retries that block nothing, such as starting a bridge or binding a port. */
     public static final Duration STEADY = Duration.ofSeconds(5);
 
-    private static final Duration LONGEST = Duration.ofSeconds(60);
+    public static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
     private static final int RELAY_RETRIES_PER_SECOND = 20;
     /** This many doublings reach any maximum, and do not overflow. */

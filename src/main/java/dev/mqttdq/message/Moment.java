@@ -24,8 +24,12 @@ public record Moment(int run, long monotonicMillis, long systemMillis) {
         if (run != now.run) {
             return Duration.ZERO;
         }
-        long age = Math.max(now.monotonicMillis - monotonicMillis, now.systemMillis - systemMillis);
-        return Duration.ofMillis(Math.max(0, period.toMillis() - age));
+        return Duration.ofMillis(Math.max(0, period.minus(ageAt(now)).toMillis()));
+    }
+
+    /** Both must be of the same process. */
+    public Duration ageAt(Moment now) {
+        return Duration.ofMillis(Math.max(now.monotonicMillis - monotonicMillis, now.systemMillis - systemMillis));
     }
 
     /** The form in which it is stored, as the key of a message. */

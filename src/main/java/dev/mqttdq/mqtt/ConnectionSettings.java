@@ -99,9 +99,7 @@ public record ConnectionSettings(
         return with(options.withServer(server));
     }
 
-    /**
-     * The settings of an extra connection that leaves no will and, if the session is persistent, does not change it.
-     */
+    /** The settings of an extra connection that has no will, and does not discard a persistent session. */
     public ConnectionSettings passive() {
         return withWill(null)
                 .with(options.withMarker(null)
@@ -120,6 +118,11 @@ public record ConnectionSettings(
         List<T> rotated = new ArrayList<>(addresses);
         Collections.rotate(rotated, -options.rotation());
         return rotated;
+    }
+
+    public ConnectionSettings withBroker(BrokerSettings other) {
+        return new ConnectionSettings(
+                other, version, clientId, keepalive, sessionExpiry, receiveMaximum, maxPacketSize, will, options);
     }
 
     public ConnectionSettings withClientId(String other) {

@@ -258,7 +258,7 @@ public final class BridgeSnapshotBuilder {
                 problem,
                 StatusRules.isStalled(Duration.ofMillis(sinceAcknowledgedMillis), buffers),
                 false,
-                new SourceReport(warnings, 0, 0, 0),
+                new SourceReport(warnings, 0, 0, 0, 0),
                 LinkReport.NONE,
                 null,
                 null);

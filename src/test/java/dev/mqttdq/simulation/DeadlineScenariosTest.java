@@ -3,6 +3,8 @@ package dev.mqttdq.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.ModelBroker.Outgoing;
+import dev.mqttdq.simulation.ModelBroker.Session;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +97,165 @@ class DeadlineScenariosTest {
         assertThat(commands.delivered).containsExactly(fresh);
         assertThat(commands.bridge().status()).isEqualTo(BridgeStatus.OK);
         assertThat(commands.bridge().toString()).contains("session_discarded").doesNotContain("session_lost");
+    }
+
+    /** Publishes a command twice a second for this long, and returns their numbers. */
+    private List<Integer> publishFor(Duration time) {
+        List<Integer> sent = new ArrayList<>();
+        for (long left = time.toMillis(); left > 0; left -= 500) {
+            sent.add(commands.publish());
+            site.run(Duration.ofMillis(500));
+        }
+        return sent;
+    }
+
+    private void assertThatAllArrive(List<Integer> sent) {
+        site.run(DEADLINE);
+        assertThat(commands.delivered).as("%s", site.trace).containsAll(sent);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, REFUSING", "false, REFUSING", "true, SILENT"})
+    void commandsArriveSoonAfterALongOutageAlsoBesideAnotherBridge(boolean v5, Link.State outage) {
+        create(DEADLINE, v5);
+        commands.settings = "bridges.up { remote = cloud, filter_topic = \"up/#\" }";
+        commands.startAndSubscribe();
+
+        site.uplink.setState(outage);
+        site.run(Duration.ofSeconds(130));
+        site.uplink.setState(Link.State.UP);
+        site.run(DEADLINE.dividedBy(4));
+
+        assertThatAllArrive(publishFor(DEADLINE));
+    }
+
+    @Test
+    void aBrokerThatRefusesTheLoginGetsTheUsualBackOff() {
+        start(true);
+        List<Long> refusals = new ArrayList<>();
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                refusals.add(site.scheduler.nanoTime());
+                return Verdict.reject(0x87);
+            }
+        });
+
+        site.uplink.cut();
+        site.run(Duration.ofMinutes(10));
+
+        assertThat(refusals).hasSizeBetween(10, 20);
+    }
+
+    @Test
+    void aLinkThatHasBecomeMuchSlowerIsUsed() {
+        start(true);
+        site.uplink.setState(Link.State.REFUSING);
+        site.uplink = new Link(site.scheduler, site.cloud, Duration.ofSeconds(2));
+        site.run(Duration.ofMinutes(6));
+
+        assertThatAllArrive(publishFor(DEADLINE));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 4", "120, 4", "120, 15"})
+    void frequentResetsLoseNoCommand(int deadlineSeconds, int lifetimeSeconds) {
+        create(Duration.ofSeconds(deadlineSeconds), true);
+        commands.startAndSubscribe();
+        List<Integer> sent = new ArrayList<>();
+
+        while (sent.size() < 500) {
+            sent.addAll(publishFor(Duration.ofSeconds(lifetimeSeconds)));
+            site.uplink.setState(Link.State.REFUSING);
+            sent.addAll(publishFor(Duration.ofMillis(500)));
+            site.uplink.setState(Link.State.UP);
+        }
+
+        assertThatAllArrive(sent);
+    }
+
+    @Test
+    void anUploadThatDelaysThePingsLosesNoCommand() {
+        start(true);
+        site.run(Duration.ofSeconds(10));
+        int connections = site.cloud.subscribeRequests.size();
+        List<Integer> sent = new ArrayList<>();
+
+        site.uplink.queueingDelay = Duration.ofSeconds(8);
+        for (int i = 0; i < 90; i++) {
+            sent.add(commands.publish());
+            site.run(Duration.ofSeconds(2));
+        }
+
+        assertThatAllArrive(sent);
+        assertThat(site.cloud.subscribeRequests).hasSize(connections);
+    }
+
+    @Test
+    void aWindowThatWasWiderDuringABurstHidesNoTime() {
+        create(DEADLINE, true);
+        site.cloud.maxInflight = 500;
+        commands.startAndSubscribe();
+        for (int i = 0; i < 1_000; i++) {
+            commands.publish();
+            site.run(Duration.ofMillis(10));
+        }
+        site.run(DEADLINE);
+
+        site.cloud.model.sessions.values().forEach(session -> session.connection.window = 20);
+        for (int i = 0; i < 2_000; i++) {
+            commands.publish();
+        }
+        site.run();
+
+        assertThat(commands.delivered).hasSizeBetween(1_100, 2_999);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSessionAtAwsIsNeverResumedBecauseItsReplayIsPaced(boolean v5) {
+        create(DEADLINE, v5);
+        commands.settings = "remotes.cloud.profile = aws-iot-core";
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public void resumed(Session session, Link.Connection transport) {
+                for (int i = 0; !session.queued.isEmpty(); i++) {
+                    Outgoing stored = session.queued.remove();
+                    site.scheduler.after(Duration.ofMillis(100L * i), () -> site.cloud.model.queue(session, stored));
+                }
+            }
+        });
+        commands.startAndSubscribe();
+
+        site.uplink.setState(Link.State.REFUSING);
+        for (int i = 0; i < 500; i++) {
+            commands.publish();
+        }
+        site.run(Duration.ofSeconds(2));
+        site.uplink.setState(Link.State.UP);
+        site.run(Duration.ofSeconds(10));
+
+        assertThatAllArrive(publishFor(DEADLINE.multipliedBy(2)));
+        assertThat(commands.bridge().toString()).contains("session_discarded").doesNotContain("session_lost");
+    }
+
+    @Test
+    void aDiscardedSessionGivesThePeriodInWhichCommandsWereMissed() {
+        start(true);
+        site.run(Duration.ofMinutes(1));
+        assertThat(commands.bridge().sourceReport().warnings()).isEmpty();
+
+        site.uplink.setState(Link.State.REFUSING);
+        site.run(Duration.ofMinutes(1));
+        site.uplink.setState(Link.State.UP);
+        site.run(DEADLINE);
+
+        assertThat(commands.bridge().toString()).containsPattern("from 2026-01-01T00:00:5.Z to 2026-01-01T00:02:0.Z");
+        assertThat(commands.bridge().sourceReport().deadlineGapMs()).isBetween(60_000L, 72_000L);
+
+        site.stop();
+        commands.startAndSubscribe();
+        assertThat(commands.bridge().toString()).contains("before the bridge started at 2026-01-01T00:02:");
     }
 
     @Test

@@ -2,10 +2,12 @@ package dev.mqttdq.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
@@ -14,11 +16,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** No command outlives its deadline, whatever happens to the links, the process, the disk and the clock. */
+/**
+ * The two promises of a deadline. No command outlives it, whatever happens to the links, the process, the disk and the
+ * clock. And none is lost on a link that works.
+ */
 @Tag("slow")
 class DeadlineSeedsTest {
 
     private static final int FAULTS_PER_SEED = 6;
+    private static final int OUTAGES_PER_SEED = 2;
 
     private enum Disturbance {
         CUT,
@@ -41,6 +47,9 @@ class DeadlineSeedsTest {
     private Duration deadline;
     private boolean publishing = true;
 
+    /** The commands that must arrive. */
+    private final List<Integer> due = new ArrayList<>();
+
     static LongStream seeds() {
         long first = Long.getLong("deadline.firstSeed", 1);
         return LongStream.range(first, first + Integer.getInteger("deadline.seeds", 500));
@@ -57,6 +66,9 @@ class DeadlineSeedsTest {
             commands = running;
             site = running.site;
             site.cloud.maxInflight = pick(List.of(10, 20, 32, Integer.MAX_VALUE));
+            if (random.nextInt(4) == 0) {
+                site.cloud.model.policies.add(new GrowingWindow());
+            }
             commands.publish(1, true);
             site.run(deadline.multipliedBy(2));
             commands.startAndSubscribe();
@@ -76,6 +88,75 @@ class DeadlineSeedsTest {
             assertThat(commands.bridge().status())
                     .as(commands.bridge().statusReason())
                     .isEqualTo(BridgeStatus.OK);
+        }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void noCommandIsLostOnAWorkingLink(long seed, @TempDir Path directory) {
+        random = new Random(new Random(seed).nextLong());
+        deadline = Duration.ofSeconds(pick(List.of(30, 30, 60, 120)));
+        Duration roundTrip = Duration.ofMillis(pick(List.of(10, 100, 600)));
+        try (DeadlineSite running = new DeadlineSite(directory, deadline, seed % 2 == 0, roundTrip)) {
+            commands = running;
+            site = running.site;
+            site.cloud.maxInflight = pick(List.of(10, 20, Integer.MAX_VALUE));
+            commands.startAndSubscribe();
+            Duration longestGap = deadline.dividedBy(pick(List.of(3, 30)));
+            publishFor(Duration.ofSeconds(3), longestGap);
+
+            for (int i = 0; i < OUTAGES_PER_SEED; i++) {
+                for (int cuts = pick(List.of(0, 1, 8)); cuts > 0; cuts--) {
+                    cutBriefly(longestGap);
+                }
+                publishFor(deadline.dividedBy(3), longestGap);
+                site.run(Duration.ofSeconds(3));
+                assertThat(commands.delivered).as("%s", site.trace).containsAll(due);
+
+                setUplink(pick(List.of(Link.State.REFUSING, Link.State.SILENT)));
+                site.run(upTo(deadline.multipliedBy(pick(List.of(1, 3)))));
+                setUplink(Link.State.UP);
+                site.run(deadline.dividedBy(4));
+                publishFor(deadline, longestGap);
+            }
+            site.run(deadline);
+
+            assertThat(commands.delivered).as("%s", site.trace).containsAll(due);
+            assertThat(commands.late).isEmpty();
+        }
+    }
+
+    /** Cuts the link for under a fifth of the deadline. The next connection lasts for three seconds or more. */
+    private void cutBriefly(Duration longestGap) {
+        setUplink(Link.State.REFUSING);
+        publishFor(upTo(deadline.dividedBy(pick(List.of(5, 50)))), longestGap);
+        setUplink(Link.State.UP);
+        site.runUntil(() -> !commands.bridge().local().equals(BridgeSnapshot.Local.DISCONNECTED));
+        publishFor(Duration.ofSeconds(3).plus(upTo(deadline.dividedBy(pick(List.of(3, 300))))), longestGap);
+    }
+
+    private void setUplink(Link.State state) {
+        site.trace.fault("link " + state);
+        site.uplink.setState(state);
+    }
+
+    private void publishFor(Duration time, Duration longestGap) {
+        long end = site.scheduler.nanoTime() + time.toNanos();
+        while (site.scheduler.nanoTime() < end) {
+            due.add(commands.publish(pick(List.of(1, 1, 2)), false));
+            site.run(Duration.ofNanos(Math.min(upTo(longestGap).toNanos(), end - site.scheduler.nanoTime())));
+        }
+    }
+
+    /** Widens a connection's window with every second delivery while a backlog waits, up to a limit. */
+    private static final class GrowingWindow implements BrokerPolicy {
+        @Override
+        public void sent(ModelConnection connection, ModelBroker.Outgoing message, boolean duplicate) {
+            if (!connection.session.queued.isEmpty()
+                    && connection.session.lastPacketId % 2 == 0
+                    && connection.window < 200) {
+                connection.window++;
+            }
         }
     }
 

@@ -23,6 +23,9 @@ final class DeadlineSite implements AutoCloseable {
 
     final Set<Integer> delivered = new HashSet<>();
 
+    /** Further settings for the next start. */
+    String settings = "";
+
     private final Duration deadline;
     private final List<Long> publishedAtMillis = new ArrayList<>();
 
@@ -63,8 +66,10 @@ final class DeadlineSite implements AutoCloseable {
     }
 
     void start() {
-        site.begin("bridges.commands { source = cloud, remote = local, filter_topic = \"commands/#\", deadline = %ds }"
-                .formatted(deadline.toSeconds()));
+        site.begin("""
+                remotes.cloud.max_reconnect_delay_s = null
+                bridges.commands { source = cloud, remote = local, filter_topic = "commands/#", deadline = %ds }
+                """.formatted(deadline.toSeconds()) + settings);
     }
 
     /** Starts the service, and waits until it receives commands. */

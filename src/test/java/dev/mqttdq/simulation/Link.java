@@ -54,6 +54,9 @@ final class Link {
     /** Limits the bandwidth towards the broker, over all connections; 0 for no limit. */
     long bytesPerSecond;
 
+    /** The time that bytes towards the broker wait behind an upload. It must not shrink, or they would overtake. */
+    Duration queueingDelay = Duration.ZERO;
+
     private long sendingUntilNanos;
 
     Link(Scheduler scheduler, Server broker, Duration latency) {
@@ -163,11 +166,13 @@ final class Link {
         }
 
         private void toBroker(Runnable arrival) {
-            scheduler.after(delay().plusNanos(Math.max(0, sendingUntilNanos - scheduler.nanoTime())), () -> {
-                if (reachesBroker) {
-                    arrival.run();
-                }
-            });
+            scheduler.after(
+                    delay().plus(queueingDelay).plusNanos(Math.max(0, sendingUntilNanos - scheduler.nanoTime())),
+                    () -> {
+                        if (reachesBroker) {
+                            arrival.run();
+                        }
+                    });
         }
 
         private void toClient(Runnable arrival) {

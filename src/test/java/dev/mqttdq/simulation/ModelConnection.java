@@ -60,7 +60,10 @@ final class ModelConnection implements Link.Endpoint {
     private final EmbeddedChannel codec = new EmbeddedChannel(new MqttDecoder(16 << 20, 200), MqttEncoder.INSTANCE);
     private final Map<Integer, String> aliases = new HashMap<>();
     private boolean closed;
-    private int window;
+
+    /** The deliveries that may be in flight. A policy may change it. */
+    int window;
+
     private String lastServedFilter = "";
 
     ModelConnection(ModelBroker broker, Link.Connection transport, int number) {

@@ -180,6 +180,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Reconnects at which the source broker no longer had the session",
                     bridge -> bridge.sourceReport().sessionsLost()),
             BRIDGE.series(
+                    "mqtt_dq_bridge_deadline_gap_seconds_total",
+                    "Time in which a bridge with a deadline may have missed messages, because it discarded its session",
+                    bridge -> bridge.sourceReport().deadlineGapMs() / 1000.0),
+            BRIDGE.series(
                     "mqtt_dq_bridge_source_dropped_total",
                     "Messages that the source broker reported as dropped, over all its clients",
                     bridge -> bridge.sourceReport().sourceDropped()),

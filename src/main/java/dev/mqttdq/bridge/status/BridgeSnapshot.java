@@ -222,7 +222,7 @@ public record BridgeSnapshot(
         return Records.copy(
                 BridgeSnapshot.class,
                 withLink(version == null ? Map.of() : Map.of("protoVer", version.label())),
-                Map.of("sourceReport", sourceReport.plus(new SourceReport(warnings, 0, 0, 0))));
+                Map.of("sourceReport", sourceReport.plus(new SourceReport(warnings, 0, 0, 0, 0))));
     }
 
     private BridgeSnapshot withLink(Map<String, ?> components) {
@@ -256,7 +256,7 @@ public record BridgeSnapshot(
         Warning warning = WarningKind.PAUSED.with(
                 "Paused " + current.origin() + "; messages collect on disk",
                 "Resume the bridge to deliver the backlog");
-        SourceReport report = new SourceReport(List.of(warning), 0, 0, 0).plus(sourceReport);
+        SourceReport report = new SourceReport(List.of(warning), 0, 0, 0, 0).plus(sourceReport);
         return Records.copy(
                 BridgeSnapshot.class, this, Map.of("paused", true, "pause", current, "sourceReport", report));
     }

@@ -13,11 +13,14 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param sessionsLost How often the source broker no longer had the session on reconnect
  * @param sourceDropped Messages that the source broker reported as dropped, over all its clients
  * @param echoes Messages that were skipped because this site had forwarded them
+ * @param deadlineGapMs Total length of the periods in which a bridge with a deadline may have missed messages, because
+ *     it discarded its session
  */
 @JsonNaming(SnakeCaseStrategy.class)
-public record SourceReport(List<Warning> warnings, long sessionsLost, long sourceDropped, long echoes) {
+public record SourceReport(
+        List<Warning> warnings, long sessionsLost, long sourceDropped, long echoes, long deadlineGapMs) {
 
-    public static final SourceReport NONE = new SourceReport(List.of(), 0, 0, 0);
+    public static final SourceReport NONE = new SourceReport(List.of(), 0, 0, 0, 0);
 
     public SourceReport {
         warnings = List.copyOf(warnings);
@@ -31,6 +34,7 @@ public record SourceReport(List<Warning> warnings, long sessionsLost, long sourc
                 sessionsLost + other.sessionsLost,
                 // All instances read the same counter.
                 Math.max(sourceDropped, other.sourceDropped),
-                echoes + other.echoes);
+                echoes + other.echoes,
+                deadlineGapMs + other.deadlineGapMs);
     }
 }

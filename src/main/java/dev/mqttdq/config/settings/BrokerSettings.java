@@ -315,6 +315,11 @@ public record BrokerSettings(
         return equals(other) || forSubscribing().equals(other.forSubscribing());
     }
 
+    public BrokerSettings withMaxReconnectDelay(Duration delay) {
+        LinkSettings changed = Records.copy(LinkSettings.class, link, Map.of("maxReconnectDelay", delay));
+        return Records.copy(BrokerSettings.class, this, Map.of("link", changed));
+    }
+
     public BrokerSettings withServer(ServerAddress server) {
         return Records.copy(BrokerSettings.class, this, Map.of("broker", server));
     }

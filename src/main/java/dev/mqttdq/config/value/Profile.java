@@ -166,6 +166,11 @@ public enum Profile {
         return this == EMQX_CLOUD ? isEmqxServerless(host) : isHosted();
     }
 
+    /** Whether the service replays a session's messages at a limited rate, and answers pings meanwhile. */
+    public boolean pacesSessions() {
+        return this == AWS_IOT_CORE || this == AZURE_EVENT_GRID || this == AZURE_IOT_HUB;
+    }
+
     public boolean isEmqx() {
         return this == EMQX || this == EMQX_CLOUD;
     }

@@ -11,6 +11,7 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.SerialLoop;
+import dev.mqttdq.message.Moment;
 import dev.mqttdq.mqtt.ConnectionListener;
 import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -76,7 +77,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Whether the latest attempt discards the session for the deadline. */
     private boolean cleanStart;
 
-    /** Whether the deadline has discarded the session since the last connection that was used. */
+    /** Whether the deadline has discarded the session since it was last subscribed. */
     private boolean discarded;
 
     private volatile IngressState state = IngressState.INITIAL;
@@ -151,6 +152,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** Zero ends the drained session, unless other bridges still subscribe in it. */
     private Duration sessionExpiry() {
         BrokerSettings source = subscription.source();
+        if (deadline != null && source.profile() != null && source.profile().pacesSessions()) {
+            // A ping would prove nothing about the age of the replayed messages.
+            return Duration.ZERO;
+        }
         return phase.isDrained() && !context.store().hasOtherMembers(subscription.clientId(), source.server())
                 ? Duration.ZERO
                 : source.sessionExpiry();
@@ -198,12 +203,22 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         Duration limit = context.deadline().get();
         if (deadline == null && !limit.isZero()) {
             deadline = new SourceDeadline(
-                    limit, subscription.source(), context.runtime(), intake::oldestSinceNanos, supervisor::progressed);
+                    limit, subscription.source(), context.runtime(), intake::oldestSinceNanos, this::isUpToDate);
             intake.stampWith(deadline);
+            supervisor.reconnectWithin(deadline.maxReconnectDelay());
+        } else if (deadline == null) {
+            context.monitor().setReceivedUntil(null);
         }
         backlog.disconnected(intake.arrivals());
         if (phase != SessionPhase.ENDED) {
             connect();
+        }
+    }
+
+    private void isUpToDate(Moment moment) {
+        supervisor.progressed();
+        if (!discarded && context.primary()) {
+            context.monitor().setReceivedUntil(moment);
         }
     }
 
@@ -370,12 +385,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         checks.connected(connack, hadSession && !discarded && !moved, banned);
         boolean returned =
                 moved && connection.server().equals(subscription.source().broker());
-        if (hadSession && discarded) {
-            checks.sessionDiscarded();
-        } else if (returned && !connack.sessionPresent() && !sessionExpiry().isZero()) {
+        if (returned
+                && !discarded
+                && !connack.sessionPresent()
+                && !sessionExpiry().isZero()) {
             checks.primaryLacksSession();
         }
-        discarded = false;
         banned = false;
         context.store()
                 .recordProtocol(subscription.clientId(), connack.features().version());
@@ -401,8 +416,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         boolean v5 = connack.features().version() == ProtocolVersion.V5;
         if (cleanStart) {
             proof.startedClean();
-            discarded = !source.sessionExpiry().isZero();
-            if (discarded && !v5) {
+            discarded = context.store().exists(subscription);
+            if (!sessionExpiry().isZero() && !v5) {
                 // Before MQTT 5, a clean session ends with its connection. Only a second connect makes a lasting one.
                 grants.clear();
                 supervisor.stop();
@@ -479,6 +494,16 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         state = new IngressState(connected, isSubscribed, problem, phase.presence());
         if (isSubscribed) {
             subscribed.complete(null);
+            reportDiscardedSession();
+        }
+    }
+
+    private void reportDiscardedSession() {
+        if (discarded) {
+            discarded = false;
+            Moment now = context.runtime().now();
+            context.monitor().sessionDiscarded(subscription.source(), now);
+            context.monitor().setReceivedUntil(now);
         }
     }
 

@@ -137,6 +137,10 @@ public final class ClosePolicy {
         delay = Duration.ZERO;
     }
 
+    void forgetFailedAttempts() {
+        failedAttempts = 0;
+    }
+
     /** @param accepted whether the user had the connection; otherwise its attempt has failed */
     Decision closed(RemoteException reason, ConnectionSettings settings, boolean accepted, long now) {
         Duration lifetime = accepted ? Duration.ofNanos(now - sinceNanos) : Duration.ZERO;

@@ -74,6 +74,11 @@ public final class SupervisedConnection {
     /** Added to the time that a publisher waits for the check of the primary server. */
     private static final Duration PRIMARY_WAIT = Duration.ofSeconds(1);
 
+    private static final Duration MIN_SHORT_ATTEMPT = Duration.ofSeconds(3);
+
+    /** Among short attempts, one gets the whole connect timeout after this many times the {@link #maxDelay}. */
+    private static final int DELAYS_PER_FULL_ATTEMPT = 100;
+
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
     private final ConnectionLog connectionLog;
@@ -88,6 +93,14 @@ public final class SupervisedConnection {
     private ClosePolicy policy;
     private Lease lease = Lease.PERMANENT;
     private Executor plannedReconnects = Runnable::run;
+
+    /** Null unless the user {@linkplain #reconnectWithin cannot wait} for the usual back-off. */
+    private @Nullable Duration maxDelay;
+
+    /** How long the last accepted attempt took, and when the last one with the whole connect timeout began. */
+    private @Nullable Duration connectTime;
+
+    private long fullAttemptAtNanos;
 
     private State state = State.STOPPED;
     private int confirmations;
@@ -107,6 +120,7 @@ public final class SupervisedConnection {
     // These describe the last disconnect.
     private ClosePolicy.Action action = ClosePolicy.Action.RESEND;
     private @Nullable Warning diagnosis;
+    private boolean refused;
 
     /** Null unless the next attempt is delayed. */
     private volatile @Nullable Wait wait;
@@ -185,6 +199,23 @@ public final class SupervisedConnection {
     public SupervisedConnection carrying(Workload workload) {
         policy = new ClosePolicy(backOff, workload);
         return this;
+    }
+
+    /**
+     * Keeps the time between two attempts below this limit while the link is down, unless the settings have a limit of
+     * their own. Such attempts cost nearly nothing. A broker that refuses the connection gets the usual back-off.
+     */
+    public void reconnectWithin(Duration limit) {
+        maxDelay = limit;
+    }
+
+    /** The settings from which the delays and the budget's refill follow. */
+    private ConnectionSettings paced(ConnectionSettings wanted) {
+        if (maxDelay == null || refused || wanted.broker().link().maxReconnectDelay() != null) {
+            return wanted;
+        }
+        Duration limit = Collections.min(List.of(maxDelay, BackOff.LONGEST));
+        return wanted.withBroker(wanted.broker().withMaxReconnectDelay(limit));
     }
 
     /** Another user has just connected to the broker. */
@@ -367,7 +398,7 @@ public final class SupervisedConnection {
         ConnectionSettings retried = last != null && last.server().equals(next.server()) ? last : null;
         // An auxiliary connection may be stopped and started with each reconnect of a bridge.
         boolean needsToken = retried != null || !role.watched();
-        ConnectBudget.Wait forBudget = budgetFor(next).request(next.broker(), needsToken, now);
+        ConnectBudget.Wait forBudget = budgetFor(next).request(paced(next).broker(), needsToken, now);
         Duration ownBackOff = retried == null ? Duration.ZERO : remainingBackOff();
         Duration sharedBackOff = Duration.ZERO;
         if (retried != null && throttle != null) {
@@ -464,7 +495,7 @@ public final class SupervisedConnection {
         if (role.watched()) {
             watch = broker;
             servedRetryRequests = broker.retryRequests();
-            throttle = now.broker().isLocal() ? null : broker.throttle();
+            throttle = now.broker().isLocal() || maxDelay != null ? null : broker.throttle();
         }
         // Network lets the watch observe all other connections, because it knows which ones are shared.
         ConnectionObserver observer = role.watched() ? now.options().observer() : broker.charging(budget, now.broker());
@@ -474,6 +505,29 @@ public final class SupervisedConnection {
         if (now.broker().servers().size() > 1) {
             followServer(next);
         }
+        if (maxDelay != null && connectTime != null) {
+            shorten(next, maxDelay, connectTime);
+        }
+    }
+
+    /**
+     * An attempt that began on a silent link may hang long after the link is back, so it is replaced early. Now and
+     * then one gets the whole connect timeout, because the link may have become much slower.
+     */
+    private void shorten(Attempt<?> which, Duration limit, Duration lastConnectTime) {
+        if (which.startedAtNanos - fullAttemptAtNanos > limit.toNanos() * DELAYS_PER_FULL_ATTEMPT) {
+            fullAttemptAtNanos = which.startedAtNanos;
+            return;
+        }
+        Duration timeout = Collections.max(List.of(MIN_SHORT_ATTEMPT, limit, lastConnectTime.multipliedBy(2)));
+        loop.schedule(timeout, () -> {
+            if (attempt == which && which.acceptedAtNanos == null) {
+                String cause = "connection failed: no response within " + timeout.toSeconds() + " s";
+                end(which, new RemoteException(RemoteException.Reason.CONNECT_FAILED, cause).afterUnansweredConnect());
+                // The attempt has lasted as long as the delay would.
+                policy.brokerIsReachable();
+            }
+        });
     }
 
     /** Moves an attempt or a connection when another server becomes current. */
@@ -518,6 +572,7 @@ public final class SupervisedConnection {
         }
         if (which.acceptedAtNanos == null) {
             which.acceptedAtNanos = loop.nanoTime();
+            connectTime = Duration.ofNanos(which.acceptedAtNanos - which.startedAtNanos);
             failover(which.settings).accepted(which.settings.broker(), which.connection.server());
         }
         if (awaitsServer(which, which.acceptedAtNanos)) {
@@ -567,7 +622,16 @@ public final class SupervisedConnection {
         if (wasConnected && watch != null) {
             servedRetryRequests = watch.retryRequests();
         }
-        ClosePolicy.Decision decision = policy.closed(reason, which.settings, wasConnected, loop.nanoTime());
+        if (wasConnected) {
+            fullAttemptAtNanos = loop.nanoTime();
+        }
+        boolean wasRefused = refused;
+        refused = reason.isRefusal(which.settings.broker());
+        if (maxDelay != null && refused && !wasRefused) {
+            // The many attempts of an outage must not give the first refusal the longest back-off.
+            policy.forgetFailedAttempts();
+        }
+        ClosePolicy.Decision decision = policy.closed(reason, paced(which.settings), wasConnected, loop.nanoTime());
         log.debug("{}: {}; {}", which.settings.clientId(), reason.getMessage(), decision);
         action = decision.action();
         if (decision.state() == ClosePolicy.State.UNREACHABLE) {

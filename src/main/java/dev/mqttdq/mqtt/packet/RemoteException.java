@@ -46,6 +46,7 @@ public class RemoteException extends RuntimeException {
         BANNED,
         POSSIBLY_BANNED,
         UNTRUSTED_CERTIFICATE,
+        TLS_FAILED,
         UNANSWERED_CONNECT,
         CLOSED_CONNECT
     }
@@ -154,6 +155,8 @@ public class RemoteException extends RuntimeException {
             kind = Kind.NOT_LISTENING;
         } else if (Causes.isUntrustedCertificate(cause)) {
             kind = Kind.UNTRUSTED_CERTIFICATE;
+        } else if (Causes.isTlsFailure(cause)) {
+            kind = Kind.TLS_FAILED;
         }
         return new RemoteException(
                 Reason.CONNECT_FAILED,
@@ -199,6 +202,17 @@ public class RemoteException extends RuntimeException {
     /** Whether a server has received the CONNECT of this attempt, and has refused it or closed the connection. */
     public boolean isRefusedConnect() {
         return reason == Reason.REASON_CODE || isClosedConnect();
+    }
+
+    /**
+     * Whether the broker has objected, so that a quick retry would only cost another handshake. Without TLS, a close in
+     * place of the CONNACK is cheap, and is how a proxy reports an outage.
+     */
+    public boolean isRefusal(BrokerSettings broker) {
+        boolean byTls = kind == Kind.TLS_FAILED
+                || isUntrustedCertificate()
+                || (isClosedConnect() && broker.ssl().enable());
+        return reason == Reason.REASON_CODE || isBrokerFault() || byTls;
     }
 
     /** Whether no broker was there to receive a CONNECT, so that the attempt cannot count toward a ban. */

@@ -3,9 +3,11 @@ package dev.mqttdq.mqtt.transport;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.websocketx.WebSocketClientHandshakeException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.EOFException;
 import java.net.ProtocolException;
 import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
 import java.security.SignatureException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
@@ -74,6 +76,13 @@ public final class Causes {
             return message + "; a captive portal may be intercepting the connection, or the WebSocket path is wrong";
         }
         return withoutInput(cause);
+    }
+
+    /** Whether either side has rejected the other's TLS handshake. */
+    public static boolean isTlsFailure(Throwable failure) {
+        Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+        return cause instanceof GeneralSecurityException
+                || (cause instanceof SSLException && !(cause instanceof SslHandshakeTimeoutException));
     }
 
     /** Whether no trusted CA has signed the peer's certificate, as opposed to a wrong name or date. */

@@ -87,25 +87,13 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
     }
 
-    /**
-     * A primary server without persistence loses the session whenever it fails, so this does not degrade the status.
-     */
+    /** A primary server without persistence loses the session whenever it fails, so this is only a notice. */
     public void primaryLacksSession() {
         Warning lost = WarningKind.SESSION_LOST.with(
                 "the primary server of %s did not have the session '%s', so messages published there before the return are missed"
                         .formatted(subscription.source().displayName(), Printable.of(subscription.wireClientId())),
                 "Enable persistence at the primary server");
         warnings().raise(lost.asNotice());
-    }
-
-    /** A bridge with a deadline has replaced its session on purpose, which is no loss. */
-    public void sessionDiscarded() {
-        warnings()
-                .raise(
-                        WarningKind.SESSION_DISCARDED,
-                        "started a new session at %s, because messages from before could exceed the deadline"
-                                .formatted(subscription.source().displayName()),
-                        "If commands were sent meanwhile and are still wanted, publish them again");
     }
 
     /** Nobody asked for the default, so its reduction does not degrade the status. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,20 +28,28 @@ public final class SourceDeadline {
 
     private static final int PINGS_PER_DEADLINE = 6;
 
-    /** A ping that has proved nothing is repeated this much sooner. */
-    private static final int RETRIES_PER_INTERVAL = 10;
+    /** A broker may answer a ping while it is still loading the backlog of a resumed session. */
+    private static final Duration FIRST_PING = Duration.ofSeconds(1);
 
-    /** MQTT does not announce a broker's window. This is RabbitMQ's, the smallest default that we know. */
-    private static final int ASSUMED_WINDOW = 10;
+    /** The delay of a ping whose predecessor has left something in doubt. */
+    private static final Duration NEXT_PING = Duration.ofMillis(200);
+
+    /** A resumed session needs this long for its first proof, and for the rounding of the expiry. */
+    private static final Duration TIME_TO_RESUME = Duration.ofSeconds(5);
 
     private static final Duration MIN_PING_TIMEOUT = Duration.ofSeconds(3);
 
     private final Duration deadline;
     private final Duration interval;
+
+    /** The age of the proof up to which the session is resumed. */
+    private final Duration resumable;
+
+    private final int assumedWindow;
     private final BrokerSettings source;
     private final ClientRuntime runtime;
     private final Supplier<Optional<Long>> oldestUnacknowledged;
-    private final Runnable onProof;
+    private final Consumer<Moment> onProof;
 
     /** No message that is still to come reached the broker before this moment. Null while that is unknown. */
     private volatile @Nullable Moment earliestArrival;
@@ -63,20 +72,28 @@ public final class SourceDeadline {
 
     /**
      * @param oldestUnacknowledged the arrival time of that message on the current connection, in nanoseconds
-     * @param onProof runs whenever a ping has shown that the session is up to date
+     * @param onProof receives each moment up to which a ping has shown the session to be up to date
      */
     public SourceDeadline(
             Duration deadline,
             BrokerSettings source,
             ClientRuntime runtime,
             Supplier<Optional<Long>> oldestUnacknowledged,
-            Runnable onProof) {
+            Consumer<Moment> onProof) {
         this.deadline = deadline;
         interval = deadline.dividedBy(PINGS_PER_DEADLINE);
+        Duration reserve = Collections.max(List.of(deadline.dividedBy(4), TIME_TO_RESUME));
+        resumable = Collections.max(List.of(deadline.dividedBy(2), deadline.minus(reserve)));
+        assumedWindow = Math.min(SubscribingConnection.ASSUMED_WINDOW, source.receiveMaximum());
         this.source = source;
         this.runtime = runtime;
         this.oldestUnacknowledged = oldestUnacknowledged;
         this.onProof = onProof;
+    }
+
+    /** The longest wait between two connection attempts. Commands are lost until the next one. */
+    public Duration maxReconnectDelay() {
+        return Collections.max(List.of(Duration.ofSeconds(1), deadline.dividedBy(10)));
     }
 
     /** The moment from which the deadline of a message that arrives now counts; null if its age is unknown. */
@@ -88,11 +105,11 @@ public final class SourceDeadline {
     }
 
     /**
-     * Whether the next CONNECT must discard the session, because its proof is older than half the deadline. A resumed
-     * session needs the other half to catch up. Call it while disconnected.
+     * Whether the next CONNECT must discard the session, because its proof is too old for it to catch up within the
+     * deadline. Call it while disconnected.
      */
     public boolean needsCleanStart() {
-        if (!isProvenWithin(deadline.dividedBy(2))) {
+        if (!isProvenWithin(resumable)) {
             // The decision must outlast a step back of the system clock, because the CONNECT may go unanswered.
             earliestArrival = null;
         }
@@ -114,9 +131,8 @@ public final class SourceDeadline {
         hasProof = false;
         lastProofNanos = runtime.loop().nanoTime();
         pingSentAtNanos = null;
-        minWindow = Math.min(ASSUMED_WINDOW, source.receiveMaximum());
-        // Not at once, because a broker may answer while it is still loading the backlog of a resumed session.
-        runtime.loop().schedule(interval, () -> ping(next));
+        minWindow = assumedWindow;
+        runtime.loop().schedule(Collections.min(List.of(interval, FIRST_PING)), () -> ping(next));
     }
 
     public void disconnected() {
@@ -140,12 +156,17 @@ public final class SourceDeadline {
                 pingSentAtNanos = null;
                 roundTrip = Duration.ofNanos(runtime.loop().nanoTime() - sentAtNanos);
                 boolean windowHadRoom = inflight < minWindow && !storageIsStuck;
-                minWindow = Math.max(minWindow, inflight);
-                Duration delay = interval.dividedBy(RETRIES_PER_INTERVAL);
+                // mosquitto 2.0.11 widens its window during a burst, and narrows it again afterwards.
+                boolean busy = inflight >= assumedWindow;
+                minWindow = busy ? Math.max(minWindow, inflight) : assumedWindow;
+                Duration delay = NEXT_PING;
                 // After a longer gap, a wrong guess at the window could let messages of any age pass.
                 if (windowHadRoom && isProvenWithin(deadline)) {
+                    boolean coversRedeliveries = hasProof || inflight == 0;
                     prove(sentAt, inflight);
-                    delay = Collections.max(List.of(delay, interval.minus(roundTrip)));
+                    if (coversRedeliveries && !busy) {
+                        delay = Collections.max(List.of(delay, interval.minus(roundTrip)));
+                    }
                 }
                 runtime.loop().schedule(delay, () -> ping(pinged));
             }
@@ -162,7 +183,7 @@ public final class SourceDeadline {
         earliestArrival = pingSentAt;
         hasProof = true;
         lastProofNanos = runtime.loop().nanoTime();
-        onProof.run();
+        onProof.accept(pingSentAt);
     }
 
     /** Why the connection must be replaced; null if it may stay. Call it once a second. */
@@ -174,10 +195,12 @@ public final class SourceDeadline {
             return new RemoteException(
                     Reason.TIMEOUT, "timeout: the messages at " + source.displayName() + " may exceed the deadline");
         }
-        // The keep-alive would notice a dead connection only when it is too late to resume the session.
-        Duration timeout = Collections.max(List.of(MIN_PING_TIMEOUT, deadline.dividedBy(5), roundTrip.multipliedBy(3)));
+        // The keep-alive would notice a dead connection only when it is too late to resume the session. But the ping
+        // may only be queued behind an upload, so the connection is kept until shortly before that.
+        Duration timeout = Collections.max(List.of(MIN_PING_TIMEOUT, roundTrip.multipliedBy(3)));
         boolean overdue = pingSentAtNanos != null && runtime.loop().nanoTime() - pingSentAtNanos > timeout.toNanos();
-        if (overdue && !connection.isReceiving()) {
+        boolean hasTime = isProvenWithin(resumable.minus(maxReconnectDelay()).minusSeconds(1));
+        if (overdue && !hasTime && !connection.isReceiving()) {
             return RemoteException.keepAliveTimeout();
         }
         return null;

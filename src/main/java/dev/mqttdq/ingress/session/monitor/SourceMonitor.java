@@ -4,11 +4,15 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.SourceAbsence;
+import dev.mqttdq.message.Moment;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.status.WarningRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +42,10 @@ public final class SourceMonitor {
     /** Whether the source has refused the credentials since the last connection. It outlasts a rebuild. */
     private boolean credentialsRefused;
 
+    /** With a deadline, no message from before this moment was missed. Null if unknown; it outlasts a rebuild. */
+    private @Nullable Moment receivedUntil;
+
+    private Duration deadlineGaps = Duration.ZERO;
     private long sessionsLost;
     private long brokerDrops;
     private long echoes;
@@ -113,6 +121,33 @@ public final class SourceMonitor {
                             + " seems to be a shared subscription instead of a queue",
                     "Set mq.enable = true at EMQX, and use the form $queue/<name>/<filter>");
         }
+    }
+
+    /** @param moment null if the bridge has no deadline */
+    public synchronized void setReceivedUntil(@Nullable Moment moment) {
+        receivedUntil = moment;
+    }
+
+    /** The total length of the periods in which a bridge with a deadline may have missed messages. */
+    public synchronized Duration deadlineGaps() {
+        return deadlineGaps;
+    }
+
+    /** A bridge with a deadline has subscribed in a new session, after it has discarded the old one. */
+    public synchronized void sessionDiscarded(BrokerSettings source, Moment now) {
+        Instant end = Instant.ofEpochMilli(now.systemMillis());
+        Instant shownEnd = end.plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+        String period = "before the bridge started at " + shownEnd;
+        if (receivedUntil != null) {
+            Duration gap = receivedUntil.ageAt(now);
+            deadlineGaps = deadlineGaps.plus(gap);
+            period = "from %s to %s".formatted(end.minus(gap).truncatedTo(ChronoUnit.SECONDS), shownEnd);
+        }
+        warnings.raise(
+                WarningKind.SESSION_DISCARDED,
+                "messages published at %s %s may have been missed, because the deadline required a new session"
+                        .formatted(source.displayName(), period),
+                "If commands were sent in that time and are still wanted, publish them again");
     }
 
     synchronized void recordRefusal() {
