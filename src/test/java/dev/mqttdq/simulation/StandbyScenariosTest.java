@@ -176,6 +176,35 @@ class StandbyScenariosTest {
         assertThat(standby.readings).isEmpty();
     }
 
+    /** The first return falls into the pause between two waits. By the second, the standby has missed every topic. */
+    @ParameterizedTest
+    @ValueSource(ints = {120, 400})
+    void aStandbyWithoutSubscribersDoesNotEndTheWaitAtThePrimary(int secondsAtStandby) {
+        create(false);
+        boat.start("");
+        publishReadings(10);
+        standby.hasSubscriber = false;
+        failOver();
+        publishReadings(secondsAtStandby);
+
+        primary.hasSubscriber = false;
+        primary.setState(UP);
+        boat.run(35);
+        String reading = boat.reading();
+        boat.run(10);
+        primary.hasSubscriber = true;
+        boat.run(30);
+
+        assertThat(primary.readings).contains(reading);
+    }
+
+    private void publishReadings(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            boat.reading();
+            boat.run(1);
+        }
+    }
+
     @Test
     void aCheckDoesNotNeedAClientIdOfItsOwn() {
         create(false);

@@ -32,6 +32,8 @@ final class StandbySite implements AutoCloseable {
         /** The payloads that the site has published here. */
         final List<String> readings = new ArrayList<>();
 
+        boolean hasSubscriber = true;
+
         private final Set<Link.Connection> transports = new HashSet<>();
         private Link.State state = Link.State.UP;
 
@@ -49,6 +51,9 @@ final class StandbySite implements AutoCloseable {
         @Override
         public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
             if (transports.contains(connection.transport) && message.topic().startsWith("engine/")) {
+                if (!hasSubscriber) {
+                    return Verdict.NO_SUBSCRIBERS;
+                }
                 readings.add(message.text());
             }
             return Verdict.ACCEPT;

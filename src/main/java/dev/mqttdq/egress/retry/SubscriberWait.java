@@ -31,10 +31,14 @@ public final class SubscriberWait {
     /** @param moved whether the connector only changed to another connection to the same server */
     public void connected(boolean moved, long nowNanos) {
         if (!moved && (!used || elapsedNanos > waitNanos + PAUSE_NANOS)) {
-            elapsedNanos = 0;
-            used = false;
+            restart();
         }
         countedAtNanos = nowNanos;
+    }
+
+    public void restart() {
+        elapsedNanos = 0;
+        used = false;
     }
 
     /** Call it periodically while connected. */

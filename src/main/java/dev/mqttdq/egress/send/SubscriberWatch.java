@@ -1,6 +1,8 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.DeliveryOutcomes;
@@ -42,8 +44,10 @@ final class SubscriberWatch {
     private final SubscriberWait period;
     private final Hold reason;
     private final UnheardMessages unheard;
+    private final BrokerSettings remote;
     private final boolean automatic;
 
+    private ServerAddress server;
     private boolean reportsSubscribers;
     private long connectedAtNanos;
 
@@ -73,6 +77,8 @@ final class SubscriberWatch {
         feeds = parts.feeds();
         subscribed = context.sending().subscribedTopics();
         period = new SubscriberWait(settings.effectiveSubscriberWait());
+        remote = settings.remote();
+        server = remote.broker();
         automatic = settings.hasAutoSubscriberWait();
         reason = settings.remote().isLocal() ? Hold.NO_LOCAL_SUBSCRIBER : Hold.NO_SUBSCRIBER;
         unheard = new UnheardMessages(reason, inflight);
@@ -87,6 +93,12 @@ final class SubscriberWatch {
     void connected(Connack limits, boolean moved, long nowNanos) {
         reportsSubscribers = limits.features().version() == ProtocolVersion.V5;
         connectedAtNanos = nowNanos;
+        ServerAddress current = context.runtime().network().currentServer(remote);
+        if (!current.equals(server)) {
+            server = current;
+            period.restart();
+            found = false;
+        }
         period.connected(moved, nowNanos);
         // The first subscriber that is found releases all held keys. That must not happen again at each reconnect.
         found &= moved || !unheard.isEmpty();
@@ -205,7 +217,8 @@ final class SubscriberWatch {
         String topic = delivery.publish().topic();
         if (!delivery.hadNoSubscribers()) {
             subscribed.add(topic);
-        } else if (!delivery.publish().retain()) {
+        } else if (!delivery.publish().retain() && server.equals(remote.broker())) {
+            // A topic without a subscriber at a fallback server must still wait at the primary.
             if (hasWaitedInVain(delivery.message, nowNanos)) {
                 subscribed.remove(topic);
             }

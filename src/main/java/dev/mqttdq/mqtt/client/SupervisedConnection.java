@@ -538,7 +538,8 @@ public final class SupervisedConnection {
         loop.schedule(POLL, () -> followServer(which));
         Failover failover = failover(which.settings);
         ServerAddress current = failover.server(which.settings.broker());
-        String why = "to the server " + current;
+        String why =
+                current.equals(which.settings.broker().broker()) ? "to the primary server" : "to a fallback server";
         if (which.connection.server().equals(current)) {
             if (which.acceptedAtNanos != null) {
                 failover.poll(which.settings, lease);
