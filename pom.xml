@@ -43,8 +43,10 @@
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.
-         Bytecode is still verified where a test starts the service as a process. The sizes avoid full collections and recompilation. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:-UseCodeCacheFlushing</argLine>
+         The sizes avoid full collections and recompilation. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:-UseCodeCacheFlushing</argLine>
+    <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- "slow": long fault and overload tests. "system": tests that start several heavy processes. -->
     <excludedGroups>slow,system</excludedGroups>
     <!-- Integration tests mostly wait for brokers and other processes. -->
@@ -59,9 +61,8 @@
     <helm-java.version>0.0.21</helm-java.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <!-- build -->
-    <!-- The phase "none" leaves a step out. The profiles "sbom" and "packages" add the SBOM, the tarball and the Debian package. -->
+    <!-- The phase "none" skips the SBOM. The profiles "sbom", "packages" and "image" enable it. -->
     <sbom.phase>none</sbom.phase>
-    <packages.phase>none</packages.phase>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <spotless.version>3.11.0</spotless.version>
@@ -373,7 +374,6 @@
     </resources>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
@@ -411,7 +411,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <fork>true</fork>
@@ -441,18 +440,14 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>2</forkCount>
           <!-- ArchitectureTest comes first and short tests last, so that no fork waits for the other at the end. -->
           <runOrder>alphabetical</runOrder>
-          <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <forkCount>${it.forks}</forkCount>
@@ -463,8 +458,6 @@
           </systemPropertyVariables>
           <!-- Those in a browser come first, and short ones at the end. -->
           <runOrder>alphabetical</runOrder>
-          <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
         <executions>
           <execution>
@@ -506,7 +499,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
@@ -536,166 +528,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <!-- The packages come after Spring Boot's plugin, which makes the jar executable in the same phase. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-assembly-plugin</artifactId>
-        <configuration>
-          <appendAssemblyId>false</appendAssemblyId>
-          <attach>false</attach>
-        </configuration>
-        <executions>
-          <execution>
-            <id>cli</id>
-            <phase>${packages.phase}</phase>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <configuration>
-              <finalName>cli</finalName>
-              <descriptors>
-                <descriptor>packaging/cli.xml</descriptor>
-              </descriptors>
-            </configuration>
-          </execution>
-          <execution>
-            <id>tarball</id>
-            <phase>${packages.phase}</phase>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <configuration>
-              <descriptors>
-                <descriptor>packaging/tarball.xml</descriptor>
-              </descriptors>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Debian requires a compressed changelog, and jdeb cannot compress a file. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>${packages.phase}</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <gzip src="CHANGELOG.md" destfile="${project.build.directory}/changelog.gz"/>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.vafer</groupId>
-        <artifactId>jdeb</artifactId>
-        <version>${jdeb.version}</version>
-        <executions>
-          <execution>
-            <phase>${packages.phase}</phase>
-            <goals>
-              <goal>jdeb</goal>
-            </goals>
-            <configuration>
-              <deb>${project.build.directory}/mqtt-dq.deb</deb>
-              <controlDir>${project.basedir}/packaging/deb</controlDir>
-              <attach>false</attach>
-              <dataSet>
-                <data>
-                  <type>file</type>
-                  <src>${project.build.directory}/mqtt-dq.jar</src>
-                  <dst>/opt/mqtt-dq/mqtt-dq.jar</dst>
-                </data>
-                <data>
-                  <type>directory</type>
-                  <src>${project.build.directory}/cli</src>
-                  <mapper>
-                    <type>perm</type>
-                    <prefix>/opt/mqtt-dq/cli</prefix>
-                    <filemode>644</filemode>
-                    <dirmode>755</dirmode>
-                  </mapper>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>packaging/mqtt-dq</src>
-                  <dst>/opt/mqtt-dq/bin/mqtt-dq</dst>
-                  <mapper>
-                    <type>perm</type>
-                    <filemode>755</filemode>
-                  </mapper>
-                </data>
-                <data>
-                  <!-- As in the tarball. Minimal Debian systems discard /usr/share/doc. -->
-                  <type>directory</type>
-                  <src>${project.basedir}</src>
-                  <includes>README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,LICENSE,NOTICE,docs/**,grafana/alerts.yaml,grafana/dashboard.json,helm/**,systemd/**</includes>
-                  <excludes>docs/internals/**</excludes>
-                  <mapper>
-                    <type>perm</type>
-                    <prefix>/opt/mqtt-dq</prefix>
-                    <filemode>644</filemode>
-                    <dirmode>755</dirmode>
-                  </mapper>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>grafana/sites.sh</src>
-                  <dst>/opt/mqtt-dq/grafana/sites.sh</dst>
-                  <mapper>
-                    <type>perm</type>
-                    <filemode>755</filemode>
-                  </mapper>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>systemd/mqtt-dq.service</src>
-                  <dst>/usr/lib/systemd/system/mqtt-dq.service</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>packaging/bridges.conf</src>
-                  <dst>/opt/mqtt-dq/examples/bridges.conf</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>packaging/environment</src>
-                  <dst>/opt/mqtt-dq/examples/environment</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>packaging/debian-doc/copyright</src>
-                  <dst>/usr/share/doc/mqtt-dq/copyright</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>${project.build.directory}/changelog.gz</src>
-                  <dst>/usr/share/doc/mqtt-dq/changelog.gz</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>packaging/debian-doc/lintian-overrides</src>
-                  <dst>/usr/share/lintian/overrides/mqtt-dq</dst>
-                </data>
-                <data>
-                  <type>file</type>
-                  <src>NOTICE</src>
-                  <dst>/usr/share/doc/mqtt-dq/NOTICE</dst>
-                </data>
-                <data>
-                  <type>link</type>
-                  <linkName>/usr/bin/mqtt-dq</linkName>
-                  <linkTarget>/opt/mqtt-dq/bin/mqtt-dq</linkTarget>
-                </data>
-              </dataSet>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -713,12 +545,132 @@
       </properties>
     </profile>
     <profile>
-      <!-- For packaging/release: target/mqtt-dq.tar.gz and target/mqtt-dq.deb. -->
+      <!-- Builds target/mqtt-dq.tar.gz and target/mqtt-dq.deb, for packaging/release and for the system tests. -->
       <id>packages</id>
       <properties>
         <sbom.phase>generate-resources</sbom.phase>
-        <packages.phase>package</packages.phase>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Maven runs a profile's plugins last, so Spring Boot's plugin has already made the jar executable. -->
+            <artifactId>maven-assembly-plugin</artifactId>
+            <configuration>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+            </configuration>
+            <executions>
+              <execution>
+                <id>cli</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <finalName>cli</finalName>
+                  <descriptors>
+                    <descriptor>packaging/cli.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+              <execution>
+                <id>tarball</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <configuration>
+                  <descriptors>
+                    <descriptor>packaging/tarball.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- Debian requires a compressed changelog, and jdeb cannot compress a file. -->
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <gzip src="CHANGELOG.md" destfile="${project.build.directory}/changelog.gz"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <version>${jdeb.version}</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>jdeb</goal>
+                </goals>
+                <configuration>
+                  <deb>${project.build.directory}/mqtt-dq.deb</deb>
+                  <controlDir>${project.basedir}/packaging/deb</controlDir>
+                  <attach>false</attach>
+                  <dataSet>
+                    <data>
+                      <!-- The manual stays with the program, because minimal Debian systems discard /usr/share/doc. -->
+                      <type>archive</type>
+                      <src>${project.build.directory}/mqtt-dq.tar.gz</src>
+                      <excludes>mqtt-dq/examples/mqtt-dq.service</excludes>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/opt</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>systemd/mqtt-dq.service</src>
+                      <dst>/usr/lib/systemd/system/mqtt-dq.service</dst>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>packaging/environment</src>
+                      <dst>/opt/mqtt-dq/examples/environment</dst>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>packaging/debian-doc/copyright</src>
+                      <dst>/usr/share/doc/mqtt-dq/copyright</dst>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>${project.build.directory}/changelog.gz</src>
+                      <dst>/usr/share/doc/mqtt-dq/changelog.gz</dst>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>packaging/debian-doc/lintian-overrides</src>
+                      <dst>/usr/share/lintian/overrides/mqtt-dq</dst>
+                    </data>
+                    <data>
+                      <type>file</type>
+                      <src>NOTICE</src>
+                      <dst>/usr/share/doc/mqtt-dq/NOTICE</dst>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/bin/mqtt-dq</linkName>
+                      <linkTarget>/opt/mqtt-dq/bin/mqtt-dq</linkTarget>
+                    </data>
+                  </dataSet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Checks the formatting, and compiles with Error Prone and NullAway. .ci/lint runs it on a fresh copy, because compiled files are not checked again. -->
@@ -731,7 +683,6 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs combine.children="append">
@@ -819,7 +770,8 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds the tests tagged "slow" and "system": Kubernetes, Kafka, other brokers, earlier releases. .ci/install provides their programs. -->
+      <!-- Adds the tests tagged "slow" and "system": Kubernetes, Kafka, other brokers, earlier releases.
+           .ci/install provides their programs. Use it together with the profile "packages", whose files some of them install. -->
       <id>system</id>
       <properties>
         <!-- The slow tests run in the default executions. -->
@@ -832,13 +784,10 @@
         <!-- These tests mostly wait for timeouts and other processes, so more of them fit beside each other. -->
         <it.forks>4</it.forks>
         <service.archive.skip>false</service.archive.skip>
-        <sbom.phase>generate-resources</sbom.phase>
-        <packages.phase>package</packages.phase>
       </properties>
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
@@ -848,7 +797,6 @@
             </configuration>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-dependency-plugin</artifactId>
             <executions>
               <execution>
@@ -865,7 +813,6 @@
             </executions>
           </plugin>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
@@ -971,7 +918,6 @@
       <build>
         <plugins>
           <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <fork>false</fork>

@@ -4,7 +4,7 @@
   <formats>
     <format>tar.gz</format>
   </formats>
-  <!-- In the layout of the repository, so that the links in the manual work. The Debian package has the same files. -->
+  <!-- In the layout of the repository, so that the links in the manual work. The Debian package is made from it. -->
   <fileSets>
     <fileSet>
       <directory>${project.basedir}</directory>
