@@ -123,7 +123,7 @@ function row(queue) {
     href: addressOf.queue(queue.name),
     who: html`
       <${StatusGlyph} status=${toneOf(queue)} />
-      <span><strong>${queue.name}</strong><small class=${concern?.tone}>${concern?.what ?? queue.topic_filter}</small></span>`,
+      <span><strong>${queue.name}</strong><small class=${concern?.tone}>${concern?.what ?? (queue.paused ? 'Paused' : queue.topic_filter)}</small></span>`,
   };
 }
 
