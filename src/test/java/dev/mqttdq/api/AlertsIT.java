@@ -144,7 +144,7 @@ class AlertsIT {
                 story.lasts(5, now -> now.at(REJECTED) == 1);
                 configure(CONFIGURATION.formatted(strict.address(), listener));
                 story.lasts(5, now -> now.at(REJECTED) == 0 && now.at(PROBLEM) == 0);
-                story.expectTiles("Unhealthy bridges", 6);
+                story.expectTiles("Unhealthy bridges", 5);
                 story.expectTiles("Dead letters of bridges", 8);
                 story.expectTiles("Queues with a problem", 2);
                 // The silent consumer must not hide the queue's own problem.
