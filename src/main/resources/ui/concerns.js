@@ -39,7 +39,8 @@ export function ofBridge(bridge) {
   return {
     names: [name], place: addressOf.bridge, tone, since: bridge.findings.length > 0 ? null : since, full, cause, through, dead, waiting: waiting(bridge),
     lost: losing && !bridge.loss_ended && !DEAD_LETTER_REASONS.includes(losing.reason) ? losing.per_minute : 0,
-    what: tone === 'filling' ? 'Messages arrive faster than the remote accepts them' : bridge.status_reason,
+    what: tone !== 'filling' ? bridge.status_reason
+      : bridge.paused ? 'The bridge is paused, and its backlog is growing' : 'Messages arrive faster than the remote accepts them',
     findings: bridge.findings.map(finding => ({...finding, tone: finding.lost ? 'error' : finding.status})),
     todo: bridge.findings.length > 0 ? null : bridge.advice,
     nextAttempt: bridge.next_attempt_at,
