@@ -29,11 +29,12 @@ import java.util.function.IntSupplier;
  * Limits the number of connections: in total, unauthenticated, and anonymous. Unauthenticated connections cannot lock
  * others out: at their limit, the oldest one from the busiest address is evicted.
  *
- * <p>A login that needs a TLS handshake or a password hash waits until few such tasks are queued. The newest connection
- * goes first, because the oldest is the most likely to time out halfway and waste the work.
+ * <p>A login that needs a TLS handshake or a password hash waits for a <i>permit</i>, which it gets when few such tasks
+ * are queued. The newest connection goes first, because the oldest is the most likely to time out halfway and waste the
+ * work.
  *
- * <p>TLS handshakes in progress have their own limit, at which further logins wait. If those evicted them instead, slow
- * devices would keep displacing each other. Confined to the listener's thread.
+ * <p>TLS handshakes in progress have their own limit, at which further logins wait. If new logins evicted the
+ * handshakes in progress instead, slow devices would keep displacing each other. Confined to the listener's thread.
  */
 final class Admission {
 
@@ -41,10 +42,16 @@ final class Admission {
     private static final int MAX_BACKLOG = 3 * THREADS;
     private static final long POLL_MILLIS = 10;
 
-    /** One login starts after this many polls in any case, so that wrong passwords cannot stop all handshakes. */
+    /**
+     * After this many polls, one waiting login starts even if no permit is free. Otherwise a flood of wrong passwords
+     * could use all permits, and no TLS handshake would ever start.
+     */
     private static final int MAX_SKIPPED_POLLS = 100;
 
-    /** A waiting connection holds much less memory than one in the middle of its login. */
+    /**
+     * How many connections may wait for a permit, for each login that may be in progress. A waiting connection holds
+     * much less memory than one in the middle of its login.
+     */
     private static final int WAITING_PER_ACTIVE = 4;
 
     private static final int WAITING_PER_HANDSHAKE = 2;
@@ -60,7 +67,10 @@ final class Admission {
     private final ChannelGroup all = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private final ChannelGroup anonymous = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    /** The executor's queue holds at most one task per connection. */
+    /**
+     * Runs the cryptography of TLS handshakes. Its queue needs no limit, because it holds at most one task per
+     * connection.
+     */
     private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(
             THREADS,
             THREADS,
@@ -92,7 +102,7 @@ final class Admission {
                 .register(meters);
     }
 
-    /** Any thread may call. */
+    /** Whether the file descriptor limit leaves room for another socket. Thread-safe. */
     boolean hasFreeDescriptor() {
         return all.size() < connectionLimit.descriptors();
     }
@@ -110,7 +120,8 @@ final class Admission {
     private boolean makeRoom() {
         PendingConnections larger = Collections.max(
                 List.of(active, waiting, handshaking), Comparator.comparingInt(PendingConnections::size));
-        // Unauthenticated connections alone must not degrade the status.
+        // Most connections are unauthenticated, so report only an eviction. Reporting the connection limit would
+        // degrade the status, which unauthenticated clients alone must not be able to do.
         if (waiting.size() + active.size() + handshaking.size() > all.size() / 2) {
             reports.evicted(evictFrom(larger));
             return true;
@@ -158,7 +169,10 @@ final class Admission {
         return MAX_BACKLOG - handshakes.getQueue().size() - passwordBacklog.getAsInt();
     }
 
-    /** At the limit, a handshake makes way only if it has stalled, or if its network has more than its share. */
+    /**
+     * Whether a connection may begin its TLS handshake. At the limit, it may do so only by evicting another handshake:
+     * one that has stalled, or one from a network that has at least two more handshakes in progress than its own.
+     */
     private boolean hasRoomForHandshake(Channel next) {
         if (handshaking.size() < connectionLimit.handshakes()) {
             return true;
@@ -182,7 +196,10 @@ final class Admission {
         startWaiting();
     }
 
-    /** Call it after each password check too. Polling alone would limit fast hashes to a few hundred a second. */
+    /**
+     * Starts waiting logins while permits are free. Besides the poll, each finished password check calls this method,
+     * because polling alone would limit logins with fast hashes to a few hundred a second.
+     */
     void startWaiting() {
         for (int free = freePermits(); waiting.size() > 0 && (free > 0 || skippedPolls > MAX_SKIPPED_POLLS); free--) {
             Channel next = waiting.newestOfQuietestNetwork();
@@ -199,16 +216,19 @@ final class Admission {
         }
     }
 
-    /** Runs a connection's cryptography. The first task proves a complete ClientHello. */
+    /**
+     * Returns the executor for the cryptography of a connection's TLS handshake. The first task shows that a complete
+     * ClientHello has arrived, so from then on the connection counts as handshaking.
+     */
     Executor handshakesOf(Channel channel) {
         return task -> {
-            // The executor's own thread may submit later tasks.
+            // Later tasks may be submitted from a handshake thread, which must not touch the state of this class.
             if (channel.eventLoop().inEventLoop()) {
                 handshakeBegan(channel);
             }
             handshakes.execute(() -> {
                 task.run();
-                // Polling alone would start only a few hundred handshakes a second.
+                // Start the next login now. Polling alone would start only a few hundred handshakes a second.
                 if (!channel.eventLoop().isShuttingDown()) {
                     channel.eventLoop().execute(this::startWaiting);
                 }

@@ -65,8 +65,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     private static final Logger log = LoggerFactory.getLogger(ClientHandler.class);
 
     /**
-     * A client that reports and leaves without reading its command resets the connection. That discards its DISCONNECT,
-     * which Nagle's algorithm holds behind the report. So a reset this soon after a QoS 0 message is no failure.
+     * A connection reset within this time after a QoS 0 publish counts as a normal close, not as a failure of the
+     * device. A device that publishes a reading and closes its socket without reading a command that we sent causes a
+     * TCP reset. The reset discards the device's DISCONNECT, which Nagle's algorithm was still holding back behind the
+     * PUBLISH.
      */
     private static final long RESET_GRACE_NANOS = Duration.ofMillis(250).toNanos();
 
@@ -125,7 +127,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         if (name.username() != null) {
             context.logins().connected(name.username());
         }
-        // A change since the password check is either active by now, or will find this client in the list.
+        // The users or rules may have changed since the password check. This call covers such a change. A later change
+        // finds this client among the connected sessions, and checks it again.
         checkAccess();
         if (!over) {
             subscriptions.restore(session.subscriptions());
@@ -241,7 +244,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
                 .getProperties(MqttProperties.SUBSCRIPTION_IDENTIFIER)
                 .forEach(property -> identifiers.add(property.value()));
         List<MqttTopicSubscription> topics = message.payload().topicSubscriptions();
-        // Section 3.8.2.1.2 and 3.8.3
+        // MQTT 5.0 sections 3.8.2.1.2 and 3.8.3 make these cases protocol errors.
         if (topics.isEmpty() || identifiers.size() > 1 || identifiers.contains(0)) {
             violated(Disconnect.PROTOCOL_ERROR, "SUBSCRIBE without topics or with a bad subscription identifier");
             return;
@@ -288,9 +291,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     }
 
     /**
-     * Flushes immediately. A deferred flush needs a second pass over all connections, which causes CPU cache misses.
+     * Writes responses and flushes them immediately, bypassing flush consolidation. A deferred flush needs a second
+     * pass over all connections, which causes CPU cache misses.
      *
-     * @param responses how many it counts as while the client has not read it
+     * @param responses how many responses these packets count as towards the limit on unread responses
      */
     void respondAtOnce(ByteBuf packets, int responses) {
         if (write(packets, responses)) {
@@ -377,7 +381,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         disconnect(reason);
     }
 
-    /** Runs the close for a refused publish: at once, or for a device when it has acknowledged its commands. */
+    /**
+     * Runs a task that closes the connection because a publish was refused. If the client consumes commands as a
+     * device, the task is delayed so that it can acknowledge them first; see {@link DelayedClose}.
+     */
     void afterCommands(Runnable close) {
         if (subscriptions.isDevice()) {
             DelayedClose.start(context.loop(), window::stopSending, () -> !over && window.hasInflight(), close);
@@ -388,7 +395,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     @Override
     public void disconnect(Disconnect reason) {
-        // A device that has restarted takes its own session or group over.
+        // A takeover counts as a lost connection: it usually means that the device has crashed or lost its link, and
+        // has connected again.
         disconnect(reason, reason == Disconnect.SESSION_TAKEN_OVER ? CloseCause.LOST : CloseCause.NORMAL);
     }
 
@@ -411,6 +419,8 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     }
 
     /**
+     * Ends the client's publishes and subscriptions, and tells its session. Only the first call has an effect.
+     *
      * @param withWill whether to publish the will, because there was no normal DISCONNECT
      */
     private void end(boolean withWill, CloseCause cause) {
@@ -428,7 +438,10 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         }
     }
 
-    /** A relay reports what happens to its device. The loss of its own connection says nothing about that. */
+    /**
+     * The close cause for a broken connection. If the client is a peer that relays a device, the broken connection says
+     * nothing about the device, so it must not count against the device's command.
+     */
     private CloseCause lost() {
         return name.isInstance() ? CloseCause.NORMAL : CloseCause.LOST;
     }
@@ -449,7 +462,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
                     disconnect(Disconnect.KEEP_ALIVE_TIMEOUT, lost());
                 }
             } else if (writeTimeout.hasExpired(silence)) {
-                // It would hold messages that other consumers could process.
+                // Disconnect the client, because it would otherwise hold messages that other consumers could process.
                 context.reports().violation(name, "write timeout: the client stopped reading");
                 disconnect(Disconnect.QUOTA_EXCEEDED, lost());
             }

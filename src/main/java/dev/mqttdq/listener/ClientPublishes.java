@@ -33,11 +33,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientPublishes implements PacketFramer.Gate {
 
-    /** This many bytes of acknowledgements take about as much memory as one response of its own. */
+    /**
+     * Acknowledgements that are written together count as one unread response for each this many bytes, because that
+     * takes about as much memory as a response that is written alone.
+     */
     private static final int BYTES_PER_RESPONSE = 256;
 
     /**
-     * Bounds the pending acknowledgements. The budget cannot, because refused and repeated messages reserve nothing.
+     * Reading pauses while this many publishes await their acknowledgement. The {@link PublishBudget} does not limit
+     * their number, because refused and repeated messages hold no memory in it.
      */
     private static final int MAX_UNACKNOWLEDGED = 4_096;
 
@@ -45,11 +49,17 @@ final class ClientPublishes implements PacketFramer.Gate {
 
     /**
      * A mosquitto bridge publishes its state below this topic at each connect. If the ACL denies that to an MQTT 3
-     * client, the message is acknowledged and dropped, or the bridge could never stay connected.
+     * client, the message is acknowledged and dropped. The usual refusal closes the connection, so the mosquitto bridge
+     * could never stay connected.
      */
     static final String BRIDGE_STATE = "$SYS/broker/connection/";
 
-    /** @param ignored whether it is acknowledged although it was denied */
+    /**
+     * A received message whose acknowledgement has not been sent yet.
+     *
+     * @param ignored whether the message is acknowledged as accepted although the ACL denied it; see
+     *     {@link #BRIDGE_STATE}
+     */
     private record Unacknowledged(int packetId, Qos qos, String topic, Publication publication, boolean ignored) {
 
         Outcome outcome() {
@@ -82,7 +92,10 @@ final class ClientPublishes implements PacketFramer.Gate {
      */
     private @Nullable Disconnect closing;
 
-    /** Whether a drain or a shutdown has refused a message, which later ones must not overtake. */
+    /**
+     * Whether all further messages are refused. That begins when a drain or a shutdown refuses one message, because
+     * later messages must not be stored ahead of it.
+     */
     private boolean refusesAll;
 
     private boolean closed;
@@ -179,7 +192,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
-    /** The messages of this connection that were not stored. */
+    /** Counts the messages of this connection that were not stored. */
     MessageRate refused() {
         return refused;
     }
@@ -232,7 +245,8 @@ final class ClientPublishes implements PacketFramer.Gate {
             }
         }
         if (needsAck) {
-            // The entry outlasts the reservation, so it must stay small.
+            // Keep only the start of the topic: this entry can remain after the message's memory was released from the
+            // budget.
             String shown = topic.substring(0, Math.min(topic.length(), MAX_SHOWN_TOPIC));
             unacknowledged.add(new Unacknowledged(publish.packetId(), publish.qos(), shown, publication, ignored));
             session.stalls().waitsFor(shown);
@@ -252,7 +266,10 @@ final class ClientPublishes implements PacketFramer.Gate {
         closeAfterAcknowledging(reason);
     }
 
-    /** Closing at once would make the client resend, and so duplicate, the messages that are being stored. */
+    /**
+     * Stops reading, and closes the connection once the messages received so far are acknowledged, or after a timeout.
+     * Closing at once would make the client resend, and so duplicate, the messages that are being stored.
+     */
     void closeAfterAcknowledging(Disconnect reason) {
         if (closing == null && !closed) {
             closing = reason;
@@ -262,7 +279,10 @@ final class ClientPublishes implements PacketFramer.Gate {
         }
     }
 
-    /** Handles a PUBREL. Any packet ID succeeds, because an earlier run may have stored the message and sent PUBREC. */
+    /**
+     * Answers a PUBREL with PUBCOMP. An unknown packet ID succeeds too, because the service may have stored the message
+     * and sent PUBREC before a restart.
+     */
     void released(int packetId) {
         session.repeats().release(packetId);
         client.respond(write(Unpooled.buffer(4), MqttMessageType.PUBCOMP, packetId, PubAck.SUCCESS));
@@ -324,7 +344,10 @@ final class ClientPublishes implements PacketFramer.Gate {
         };
     }
 
-    /** Without a reason code, the packet is the same in all versions. */
+    /**
+     * Encodes a PUBACK, PUBREC or PUBCOMP. A success omits the reason code, and so has the same form in all MQTT
+     * versions.
+     */
     private static ByteBuf write(ByteBuf out, MqttMessageType type, int packetId, PubAck code) {
         out.writeByte(type.value() << 4);
         if (code == PubAck.SUCCESS) {
@@ -352,7 +375,7 @@ final class ClientPublishes implements PacketFramer.Gate {
         closed = true;
         cancel(closeTimer);
         stopReading();
-        // The last read may have ended with the DISCONNECT.
+        // Pass on the messages that arrived in the same read as the DISCONNECT. No flush was scheduled for them.
         session.publishes().flush();
     }
 }

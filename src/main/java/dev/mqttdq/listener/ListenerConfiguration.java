@@ -65,7 +65,8 @@ class ListenerConfiguration {
                         Limits.DEFAULT,
                         resources),
                 settings -> ListenerResources.conflicts(settings, environment));
-        // With a shared catalog, clients move between instances, so one file for each instance would not serve them.
+        // Sessions are stored only if the catalog belongs to this instance alone. With a shared catalog, a client may
+        // reconnect to another instance, which would not have its session.
         if (!catalog.isShared()) {
             listener.storeSessionsIn(catalog);
         }

@@ -52,7 +52,7 @@ record ListenerContext(
         InstantSource clock,
         Limits limits) {
 
-    /** Applies a change of the users, the rules or the queues to all connections. Any thread may call. */
+    /** Applies a change of the users, the rules or the queues to all connections. Thread-safe. */
     void refreshClients() {
         loop.execute(() -> {
             List<MessageQueueSettings> queues = consumers.subscriptions().groupedQueues();

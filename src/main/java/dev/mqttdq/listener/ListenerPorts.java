@@ -50,7 +50,7 @@ final class ListenerPorts {
     record State(Map<Endpoint, Integer> ports, @Nullable TlsEngines tls) {
         static final State CLOSED = new State(Map.of(), null);
 
-        /** The first open port without WebSocket. */
+        /** The first open port that does not use WebSocket and matches the predicate; null if there is none. */
         @Nullable
         Integer port(Predicate<Endpoint> selected) {
             return ports.keySet().stream()
@@ -72,8 +72,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Binds the new ports and loads the new certificates, for {@link #apply}. Unchanged settings are not checked, so
-     * that a site whose port is closed can still revoke a user.
+     * Binds the new ports and loads the new certificates ahead of {@link #apply}, and returns the problems that reject
+     * the configuration change. Unchanged settings are not checked. Otherwise a port that cannot be opened would block
+     * every other change, such as the removal of a user.
      */
     List<Problem> reserve(Listener active, Listener wanted) {
         List<Problem> problems = new ArrayList<>();
@@ -95,7 +96,8 @@ final class ListenerPorts {
                 moved.add(endpoint);
             }
         }
-        // A rejected change is retried, so a working port makes way only when nothing else is missing.
+        // These endpoints can be bound only after an open port is unbound. Do that last, and only if there is no other
+        // problem: a rejected change is retried, and each retry would interrupt the working port.
         for (Endpoint endpoint : moved) {
             if (problems.isEmpty()) {
                 overlapping(endpoint).forEach(ListenerSocket::unbind);
@@ -127,7 +129,10 @@ final class ListenerPorts {
         }
     }
 
-    /** Frees the unused reservations. Call {@link #apply} next, which rebinds a port that made way for one. */
+    /**
+     * Closes the ports that {@link #reserve} bound and that were not used. Call {@link #apply} next, which binds again
+     * any port that was unbound in favour of a reserved one.
+     */
     void release() {
         reserved.values().forEach(ListenerSocket::unbind);
         reserved.clear();
@@ -168,7 +173,8 @@ final class ListenerPorts {
     }
 
     private void useRevocations(@Nullable TlsEngines tls) {
-        // Without TLS, the clients with certificates are about to be disconnected, and must not get in meanwhile.
+        // If TLS is off now, keep the old revocation lists. The TLS ports are about to close, and until then a client
+        // with a revoked certificate must not be able to log in.
         if (tls != null && context.certificates().use(tls.revocations())) {
             context.loop().execute(() -> context.sessions().forEachConnection(ClientHandler::checkRevocation));
         }

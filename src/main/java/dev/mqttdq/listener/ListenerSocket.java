@@ -56,10 +56,18 @@ final class ListenerSocket {
     private volatile Channel server;
     private volatile @Nullable Protocol protocol;
 
-    /** @param connections once closed, it also closes connections that were being accepted at that moment */
+    /**
+     * How the port serves connections, and the connections that were accepted in this way.
+     *
+     * @param connections a group that stays closed, so that closing it also closes a connection that is being accepted
+     *     at that moment
+     */
     private record Protocol(@Nullable TlsEngines tls, boolean webSocket, ChannelGroup connections) {
 
-        /** Whether the connections of one are valid for the other. The server's own certificate does not matter. */
+        /**
+         * Whether the existing connections may stay open under the other settings. They may if WebSocket, the use of
+         * TLS and the CA file for clients are unchanged. The server's own certificate does not matter.
+         */
         boolean isCompatible(@Nullable TlsEngines otherTls, boolean otherWebSocket) {
             if (webSocket != otherWebSocket) {
                 return false;
@@ -116,10 +124,10 @@ final class ListenerSocket {
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                // The only way to detect a dead client that has no MQTT keep-alive.
+                // TCP keep-alive is the only way to detect a dead client that has no MQTT keep-alive.
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
 
-                // A paused connection or an incomplete packet retains its whole read buffer.
+                // Keep reads small, because a paused connection or an incomplete packet retains its whole read buffer.
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(64, 1024, READ_BYTES))
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
@@ -190,7 +198,8 @@ final class ListenerSocket {
     /** Frees the port until the next {@link #serve}. The connections stay open. */
     void unbind() {
         server.close().awaitUninterruptibly();
-        // The JDK closes a registered socket only at the selector's next iteration.
+        // Wait for one more iteration of the event loop. The JDK closes a registered socket only at the selector's next
+        // iteration, and until then the port cannot be bound again.
         server.eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
     }
 

@@ -51,7 +51,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoginHandler extends ChannelInboundHandlerAdapter {
 
-    /** A larger CONNECT does not wait for a permit, and so stays within the lower limit of active logins. */
+    /**
+     * A connection with a larger CONNECT skips the wait for a permit from {@link Admission}. Many more connections may
+     * wait than may be logging in, and that many large packets would take too much memory.
+     */
     private static final int MAX_WAITING_CONNECT_BYTES = 512;
 
     private final ListenerContext context;
@@ -98,7 +101,10 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The wait does not count towards the deadline, because a retry would only add to the load. */
+    /**
+     * Runs an expensive step of the login once {@link Admission} permits it. The wait does not count towards the login
+     * timeout, because a client that timed out would reconnect and only add to the load.
+     */
     void awaitPermit(Runnable step) {
         cancelDeadline();
         context.admission().awaitPermit(channel, () -> {
@@ -178,7 +184,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
             checkCertificate(request, tls.engine().getSession());
         } else if (username != null && !context.access().get().ignoresCredentials(username)) {
             framer.hold();
-            // A TLS connection has had its permit.
+            // A TLS connection already waited for a permit before its handshake, and does not wait again.
             if (tls == null
                     && bytes <= MAX_WAITING_CONNECT_BYTES
                     && context.logins()
@@ -196,7 +202,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The credentials in the CONNECT are ignored. */
+    /** Authenticates the client by its TLS certificate. The credentials in the CONNECT are ignored. */
     private void checkCertificate(ConnectRequest request, SSLSession session) {
         try {
             X509Certificate certificate = context.certificates().verify(session);
@@ -220,7 +226,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void check(ConnectRequest request, String username) {
-        // The client has done its part, and the check always completes.
+        // No timeout is needed any more: the client has sent its CONNECT, and the password check always completes.
         cancelDeadline();
         Secret hash = context.access().get().password(username);
         Attempt attempt =
@@ -328,7 +334,8 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         if (code == null) {
             channel.close();
         } else if (mqtt5) {
-            // The encoder learns the version from the decoder, which a malformed CONNECT does not reach.
+            // Write the CONNACK by hand. Netty's encoder learns the protocol version from its decoder, and a malformed
+            // CONNECT never reaches the decoder.
             context.end(channel, Unpooled.wrappedBuffer(new byte[] {0x20, 3, 0, code.byteValue(), 0}));
         } else {
             context.end(channel, MqttMessageBuilders.connAck().returnCode(code).build());

@@ -86,7 +86,7 @@ public final class MqttListener
     private static final Logger log = LoggerFactory.getLogger(MqttListener.class);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long a shutdown waits for wills and QoS 0 messages, which nobody would send again. */
+    /** How long a shutdown waits for wills and QoS 0 messages to be stored. No client would send them again. */
     private static final Duration STORE_GRACE = Duration.ofSeconds(2);
 
     private static final Duration SAVE_TIMEOUT = Duration.ofSeconds(5);
@@ -125,9 +125,10 @@ public final class MqttListener
 
     /**
      * @param settings supplies the current settings; call {@link #refresh} after a change
-     * @param needed whether a bridge or queue needs the listener, which {@code auto} follows; also needs a refresh
-     *     after a change
-     * @param conflicts the ports that the listener must leave to the web server, which starts later
+     * @param needed whether a bridge or queue needs the listener, which decides with {@code enabled = auto} whether it
+     *     opens; call {@link #refresh} after a change
+     * @param conflicts returns a problem for each port that the listener must leave to the web server, which starts
+     *     later
      */
     public MqttListener(
             QueueSubscriptions subscriptions,
@@ -168,7 +169,10 @@ public final class MqttListener
         return port == null ? OptionalInt.empty() : OptionalInt.of(port);
     }
 
-    /** The endpoint for peers that know this instance by that host; null while the listener accepts no connections. */
+    /**
+     * The address and credentials with which peers connect to this listener under the given host name; null while the
+     * listener accepts no connections.
+     */
     public @Nullable PeerListenerEndpoint endpoint(String host) {
         ListenerPorts.State state = ports.state();
         TlsEngines tls = state.tls();
@@ -190,8 +194,8 @@ public final class MqttListener
     }
 
     /**
-     * The broker at which a test publishes to a bridge. For the listener, that is an account that reaches only this
-     * bridge.
+     * The broker to which an end-to-end test of a bridge publishes its message. If the bridge's source is the listener,
+     * these are the listener's own address and an internal account that can publish only to this bridge.
      *
      * @throws IllegalArgumentException if the source is the listener, and that is closed
      */
@@ -209,7 +213,7 @@ public final class MqttListener
     }
 
     /**
-     * Blocks briefly.
+     * Describes the listener and its connections for the REST API. Blocks briefly.
      *
      * @param search a part of the user name or client ID of the connections to list
      */
@@ -241,7 +245,7 @@ public final class MqttListener
         return all;
     }
 
-    /** Selects among the connections of clients, without those of peers. Blocks briefly. */
+    /** Returns the client connections that match, leaving out those of peers. Blocks briefly. */
     public List<ListenerView.Connection> connections(Predicate<ListenerView.Connection> wanted) {
         return allConnections().stream()
                 .filter(one -> !ClientName.isInstance(one.username()))
@@ -249,7 +253,7 @@ public final class MqttListener
                 .toList();
     }
 
-    /** @param name a user name or a client ID */
+    /** The latest connection and refusals of the client with this user name or client ID. */
     public ClientActivity activityOf(String name) {
         return context.reports().history().of(name, access.password(name) != null);
     }
@@ -317,7 +321,8 @@ public final class MqttListener
      */
     public synchronized void refresh() {
         Listener wanted = settings.get();
-        // Another password file is read first, so that no user is missing in between.
+        // If the settings name a new password file, keep the current access control until openPasswordFile has read
+        // that file. Otherwise its users would be refused in the meantime.
         if (wanted.passwordFile() == null) {
             access = new AccessControl(wanted, peerPassword);
         } else if (wanted.passwordFile().equals(access.settings().passwordFile())) {
@@ -447,7 +452,10 @@ public final class MqttListener
         return problems;
     }
 
-    /** The task runs before the first connection, because the same thread accepts that. */
+    /**
+     * Reads the stored sessions, and hands them to the I/O thread. They are restored before the first client connects,
+     * because that thread also accepts the connections.
+     */
     private void restoreSessions() {
         SessionFile file = sessionFile;
         if (file == null) {
@@ -513,7 +521,10 @@ public final class MqttListener
         }
     }
 
-    /** Wills do not survive the process, so the delayed ones are due. */
+    /**
+     * Publishes the wills that are still waiting for their Will Delay Interval, because they are not kept across a
+     * restart. Then waits briefly for all published messages to be stored, and drops those that still wait.
+     */
     private void endSessions() throws InterruptedException {
         CompletableFuture<Void> stored = new CompletableFuture<>();
         io.execute(() -> {
@@ -537,7 +548,10 @@ public final class MqttListener
                 STOP_TIMEOUT);
     }
 
-    /** Ends its threads. Bridges and queues hand it tasks until they have stopped. */
+    /**
+     * Ends the listener's threads. They must outlive {@link #stop}, because bridges and queues submit tasks to them
+     * until they have stopped too.
+     */
     @Override
     public void close() {
         sessionWriter.close();

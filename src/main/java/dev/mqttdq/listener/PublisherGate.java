@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps publishers away while this instance could not store their messages or wills: during a drain, a shutdown or the
+ * Keeps publishers away while this instance could not store their messages or wills: during a drain or a shutdown, in
  * standby, and if there is no memory for a will. Confined to the listener's thread, except where a method says
  * otherwise.
  */
@@ -65,7 +65,10 @@ final class PublisherGate {
         return fits ? null : Refusal.NO_MEMORY_FOR_WILL;
     }
 
-    /** Completes when the draining destinations have received the last messages and wills. Any thread may call. */
+    /**
+     * Disconnects the publishers if a bridge or queue is being drained. The result completes when their last messages
+     * and wills have been handed to their destinations, or after a timeout. Thread-safe.
+     */
     CompletableFuture<?> closeForDrain() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> {
@@ -80,8 +83,8 @@ final class PublisherGate {
     }
 
     /**
-     * Closes the publishers of all bridges and queues, and completes as {@link #closeForDrain} does. The local broker
-     * stays reachable until the end. Any thread may call.
+     * Disconnects the publishers before the bridges and queues stop, and completes as {@link #closeForDrain} does.
+     * Clients that stay connected can still publish to the local broker. Thread-safe.
      */
     CompletableFuture<?> closeForShutdown() {
         CompletableFuture<Void> done = new CompletableFuture<>();

@@ -58,7 +58,10 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     private @Nullable Future<?> willTimer;
     private ListenerView.@Nullable LastRefusal lastRefusal;
 
-    /** Whether its will was published ahead of the close, so that no later message may be stored. */
+    /**
+     * Whether a drain or a shutdown published the will while the client was still connected. No later message of the
+     * client may then be stored, because it would follow the will.
+     */
     private boolean willPublishedEarly;
 
     private List<Destination> lastRoute = List.of();
@@ -136,7 +139,10 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         }
     }
 
-    /** Continues a session of the last run. Its expiry starts again, because the downtime is not the client's fault. */
+    /**
+     * Continues a session that was stored before a restart. Its expiry interval starts again, because the client could
+     * not reconnect while the service was down.
+     */
     void restore(StoredSession stored) {
         Duration expiry =
                 Collections.min(List.of(stored.expiry(), context.access().get().maxSessionExpiry()));
@@ -145,17 +151,22 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         hasConsumed = true;
     }
 
-    /** Only meaningful without a connection. */
+    /**
+     * Whether the session expiry interval has passed. The result is meaningful only while the client is disconnected.
+     */
     private boolean hasExpired() {
         return expiresAtNanos - context.loop().nanoTime() <= 0;
     }
 
-    /** Whether its disconnected client could still find subscriptions. */
+    /** Whether the disconnected client would get its subscriptions back if it reconnected now. */
     boolean isResumable() {
         return !subscriptions.isEmpty() && !hasExpired();
     }
 
-    /** Keeps a restart from reviving a disconnected session. */
+    /**
+     * Removes an expired session from the session file. Otherwise a restart would restore it with a new expiry
+     * interval.
+     */
     void forgetSubscriptionsIfExpired() {
         if (!subscriptions.isEmpty() && hasExpired()) {
             subscriptions = Map.of();
@@ -163,7 +174,10 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         }
     }
 
-    /** Begins the next connection, after the last has ended. Returns Session Present. */
+    /**
+     * Prepares the session for a new connection, after the previous one has ended. Returns the Session Present flag for
+     * the CONNACK.
+     */
     boolean begin(ConnectRequest request) {
         boolean resumed = request.wantsSession() && !hasExpired();
         // A delayed will is cancelled if the session resumes, and due if it ends (MQTT 5.0 section 3.1.3.2.2).
@@ -194,7 +208,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         connection = client;
     }
 
-    /** Also called at the start of each connection. */
+    /** Records the client's subscriptions after each change, and at the start of each connection. */
     void subscribed(Map<String, Options> all, Duration expiry) {
         subscriptions = all;
         context.storedSessions().update(new StoredSession(name, expiry, all));
@@ -240,7 +254,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         }
         stalls.cancelIfIdle();
         publishes.connectionClosed();
-        // QoS 0 messages may have waited behind those that were just dropped.
+        // Dispatch the QoS 0 messages that were queued behind the messages that connectionClosed has just dropped.
         publishes.flush();
         Duration delay = Collections.min(List.of(willDelay, expiry));
         if (delay.isZero()) {
@@ -281,8 +295,9 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     }
 
     /**
-     * Closes a publisher and publishes its will, while its destinations can still store that. A consumer stays
-     * connected to work off its queue, but its will is due as well if it goes to a destination that is about to stop.
+     * Prepares the session for a drain or a shutdown. A client without subscriptions is disconnected, and its will is
+     * published now, while the destinations can still store it. A consumer stays connected so that it can empty its
+     * queue, but its will is published now too if it goes to a destination that is about to stop.
      */
     void leave(Predicate<Destination> stopping) {
         if (name.isInstance()) {
@@ -301,14 +316,20 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         publishes.flush();
     }
 
-    /** False if a drain or a shutdown has no place for the message. */
+    /**
+     * Records the message's route, and returns false if the message must be refused: one of its destinations is being
+     * drained, or it would be stored after the will that {@link #leave} has published.
+     */
     boolean mayPublish(String topic, List<Destination> route) {
         lastRoute = route;
         return !isDraining(topic)
                 && (!willPublishedEarly || publishes.destinations(topic).contains(Destination.LOCAL_BROKER));
     }
 
-    /** Whether it is known to be a publisher whose destination is being drained. */
+    /**
+     * Whether the client has never subscribed, and last published to a destination that is now being drained. Such a
+     * client is refused at CONNECT until the drain ends.
+     */
     boolean awaitsEndOfDrain() {
         return !hasConsumed
                 && !Collections.disjoint(lastRoute, context.routing().draining());
@@ -333,7 +354,8 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
             return publish;
         }
         if (destination.kind() == Destination.Kind.BROKER) {
-            // The broker's other subscribers see the property, so it is added only if it is needed.
+            // The publisher property is needed only to apply No Local to this client's subscriptions. Add it only then,
+            // because the broker's other subscribers see it too.
             boolean noLocal = subscriptions.values().stream().anyMatch(Options::noLocal);
             return noLocal ? publish.withUserProperty(ApplicationMessage.PUBLISHER, name.clientId()) : publish;
         }
@@ -373,7 +395,11 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
     }
 
-    /** A deny rule for a topic does not ask for a client that is stuck reconnecting. */
+    /**
+     * Classifies an ACL denial, which decides whether it is reported as intended. A deny rule for the topic makes it
+     * intended only if the connection stays open. If the denial closes the connection, the client reconnects and
+     * resends the message for ever, and the operator should know that.
+     */
     private PublishRefusal denial(String topic, boolean closes) {
         AccessControl access = context.access().get();
         if (access.locksOut(name, true, topic)) {

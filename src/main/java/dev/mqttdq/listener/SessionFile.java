@@ -48,7 +48,7 @@ final class SessionFile {
     /**
      * The result of a read.
      *
-     * @param sessions in the order of eviction
+     * @param sessions the sessions, starting with the one that would be evicted first
      * @param problem why sessions may be missing; null if the file is intact
      * @param newer whether a newer release wrote the file, so that it must not be changed
      */
@@ -60,13 +60,17 @@ final class SessionFile {
         this.catalog = catalog;
     }
 
-    /** Returns the latest sessions, up to this number. A fault of the file is part of the result. */
+    /**
+     * Reads the most recently written sessions, up to this number. A damaged or unreadable file causes no exception,
+     * and is reported in {@link Content#problem}.
+     */
     Content read(int maxSessions) {
         LineReader reader = new LineReader(maxSessions);
         try {
             catalog.readLines(KEY, reader);
         } catch (StorageException e) {
-            // The unread lines may replace any of those that were read.
+            // Restore no session: the lines that could not be read may have replaced or removed any of those that were
+            // read.
             return new Content(List.of(), String.valueOf(e.getMessage()), e.kind() == StorageException.Kind.NEWER);
         }
         String problem = null;
@@ -162,25 +166,26 @@ final class SessionFile {
     /**
      * Replaces the file atomically.
      *
-     * @throws StorageException after deleting the file, if that is possible
+     * @throws StorageException if the write fails; the outdated file is then deleted, if possible
      */
     void replace(List<StoredSession> sessions) {
         writeOrDelete(() -> reorder(sessions));
     }
 
     /**
-     * Replaces the file atomically with the sessions that it has already.
+     * Replaces the file atomically with the same sessions in another order.
      *
-     * @throws StorageException and keeps the file, which is still right
+     * @throws StorageException if the write fails; the old file is kept, because its sessions are still correct
      */
     void reorder(List<StoredSession> sessions) {
         catalog.write(KEY, encode(HEADER, sessions), Catalog.Durability.DURABLE);
     }
 
     /**
-     * Extends the file. Only call it after a write that has succeeded, because a crash may leave a partial line.
+     * Appends changed sessions. Call it only if the previous write succeeded, because a failed write or a crash may
+     * have left a partial line.
      *
-     * @throws StorageException after deleting the file, if that is possible
+     * @throws StorageException if the write fails; the outdated file is then deleted, if possible
      */
     void append(List<StoredSession> changes) {
         writeOrDelete(() -> {
@@ -190,8 +195,9 @@ final class SessionFile {
     }
 
     /**
-     * An outdated file is worse than none. It would restore subscriptions that a client has removed, and the client's
-     * library would acknowledge messages that nobody processes.
+     * Runs a write, and deletes the file if the write fails, because an outdated file is worse than none. It would
+     * restore subscriptions that a client has removed, and the client's library would acknowledge messages that nobody
+     * processes.
      */
     private void writeOrDelete(Runnable write) {
         try {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sessions {
 
-    /** Clients with a clean session are remembered too, but cannot evict those that rely on theirs. */
+    /**
+     * The number of sessions that are remembered although they ended with their connection. They have a limit of their
+     * own, so that they cannot evict the sessions that clients want to resume.
+     */
     private static final int MAX_ENDED = 1_000;
 
     private static final Duration EXPIRY_CHECK = Duration.ofMinutes(1);
@@ -30,12 +33,18 @@ final class Sessions {
     private final RandomGenerator random;
     private final Map<ClientName, Session> all = new LinkedHashMap<>();
 
-    /** Both in the order of disconnection. */
+    /**
+     * The sessions that their disconnected clients still need. This set and {@link #ended} are in the order of
+     * disconnection.
+     */
     private final Set<Session> offline = new LinkedHashSet<>();
 
     private final Set<Session> ended = new LinkedHashSet<>();
 
-    /** The clients of a user that send no client ID cannot be told apart, so they share their packet IDs. */
+    /**
+     * The packet IDs of the clients that send no client ID, by user. Such clients of one user cannot be told apart, so
+     * they share their packet IDs.
+     */
     private final Map<ClientName, PacketIds> ofUnnamed = new HashMap<>();
 
     private volatile int packetIdRange;
@@ -46,12 +55,18 @@ final class Sessions {
         this.random = random;
     }
 
-    /** Any thread may call, before the first connection. */
+    /**
+     * Sets the range of {@link PacketIds} for this run of the service. Call it before the first connection, from any
+     * thread.
+     */
     void usePacketIdRange(int range) {
         packetIdRange = range;
     }
 
-    /** After a crash, the clients that were connected add to those that were not. Any thread may call. */
+    /**
+     * The maximum number of sessions to restore at startup. It is twice the limit on offline sessions, because after a
+     * crash the file also holds the sessions of the clients that were connected. Thread-safe.
+     */
     int maxRestored() {
         return (int) Math.min(Integer.MAX_VALUE, 2L * maxOffline.getAsInt());
     }
@@ -95,7 +110,11 @@ final class Sessions {
         return new PacketIds(packetIdRange, random.nextInt(PacketIds.RANGE_SIZE));
     }
 
-    /** @param needed whether it can be resumed, or may still acknowledge a delivery */
+    /**
+     * Records that a session has lost its connection, and evicts the oldest session if there are too many.
+     *
+     * @param needed whether the client can resume the session, or may still acknowledge a delivery
+     */
     void disconnected(Session session, boolean needed) {
         boolean keep = needed || session.publishes().unstored() > 0;
         Set<Session> group = keep ? offline : ended;

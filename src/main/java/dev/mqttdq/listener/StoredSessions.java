@@ -22,15 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link SessionFile} up to date. It collects the changes of one second, and hands them to another thread,
- * one write at a time. A crash loses the changes since the last write. A fault of the file is reported, and affects
- * no client until the next start. Confined to the listener's thread, except for {@link #warnings}.
+ * Keeps the {@link SessionFile} up to date. It collects changes for one second, and then hands them to another thread,
+ * one write at a time. A crash loses the changes since the last write. A fault of the file is reported, and affects no
+ * client until the next start. Confined to the listener's thread, except for {@link #warnings}.
  */
 final class StoredSessions {
 
     static final Duration FLUSH_DELAY = Duration.ofSeconds(1);
 
-    /** The average that the limit on sessions allows. It keeps large sessions from filling the heap at each start. */
+    /**
+     * The stored sessions may take this many bytes for each session that the limit allows. Without this bound, very
+     * large sessions could fill the heap when they are restored at each start.
+     */
     static final int BYTES_PER_SESSION = 1024;
 
     /** The file is rewritten when it exceeds twice the size of its sessions by this much. */
@@ -50,7 +53,10 @@ final class StoredSessions {
     /** What the file should contain, the least recently used session first. */
     private final Map<ClientName, StoredSession> sessions = new LinkedHashMap<>();
 
-    /** The lines for the next append. A rewrite needs none, which bounds them while a write hangs. */
+    /**
+     * The lines for the next append. This map stays empty once a rewrite is due, so it cannot grow without limit while
+     * a write hangs.
+     */
     private final Map<ClientName, StoredSession> changes = new LinkedHashMap<>();
 
     /** Null while sessions are only kept in memory. */
@@ -112,7 +118,9 @@ final class StoredSessions {
         if (session.isResumable() && fits(session)) {
             add(session);
             if (before == null && ++appendedSessions > maxSessions.getAsInt() / 4) {
-                // After a crash the first sessions of the file are evicted first, and connected clients must not be.
+                // After a crash, the first sessions in the file are evicted first. Appending has put many new sessions
+                // behind those of clients that are still connected, so rewrite the file with the connected clients
+                // last.
                 needsRewrite = true;
             }
             if (!session.equals(before)) {
@@ -182,7 +190,10 @@ final class StoredSessions {
                 }));
     }
 
-    /** Writes the changes so far, after any write in progress. Completes normally, on the listener's thread. */
+    /**
+     * Writes the changes so far, after any write in progress. The result completes on the listener's thread, and never
+     * exceptionally.
+     */
     CompletableFuture<Void> flush() {
         lastFlush = lastFlush.thenCompose(previous -> write());
         return lastFlush;
@@ -228,8 +239,9 @@ final class StoredSessions {
     }
 
     /**
-     * The last {@link #flush}. A reconnect writes nothing, so this also stores the order of the last connections if
-     * the next run may have to evict. Completes normally.
+     * Writes the last changes at shutdown. A reconnect alone writes nothing, so the order in the file may be outdated.
+     * If there are so many sessions that the next run may have to evict some, the file is therefore rewritten with the
+     * most recently connected clients last. The result never completes exceptionally.
      */
     CompletableFuture<Void> close() {
         return flush().thenCompose(flushed -> {
@@ -271,7 +283,7 @@ final class StoredSessions {
         lossLog.warn(log, "Listener: {}", event);
     }
 
-    /** A lasting failure, and a recent loss of sessions. Any thread may call. */
+    /** The status warnings about a write failure that persists, and about a recent loss of sessions. Thread-safe. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         String lasting = failure;

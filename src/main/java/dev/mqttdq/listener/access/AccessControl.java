@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  * them, so that a wildcard cannot bypass it. A leading wildcard in a rule does not match {@code $queue/…} (MQTT 5.0
  * section 4.7.2).
  *
- * <p>Only the {@code $queue/…} form allows a group, but an earlier deny rule for the plain topics protects it too.
+ * <p>A <i>group</i> is the part of a queue whose topics share their first levels, such as the commands of one device.
+ * Only a rule in the {@code $queue/…} form can allow a client to read a group. An earlier deny rule for the group's
+ * plain topics, without that prefix, denies it too.
  *
  * <p>If a placeholder has no usable value, an allow rule does not match. A deny rule then matches every topic from the
  * level of its first placeholder on.
@@ -40,12 +42,17 @@ public final class AccessControl {
     private final @Nullable PasswordFileUsers fileUsers;
     private final List<CompiledRule> rules;
 
-    /** The same rules, without a {@code #} that is denied to everyone. */
+    /**
+     * The rules for {@link #plainDenial}. They omit a {@code #} that is denied to everyone, because such a catch-all
+     * rule is not meant to deny queues.
+     */
     private final List<CompiledRule> plainGroupRules;
 
     /**
-     * @param ofInstances the password of peers, which may consume and publish because they apply the rules to their own
-     *     clients
+     * Creates the access control for settings without a password file.
+     *
+     * @param ofInstances the password of peers. They may consume and publish without ACL rules, because each peer
+     *     applies the rules to its own clients.
      */
     public AccessControl(Listener settings, Secret ofInstances) {
         this(settings, ofInstances, null);
@@ -62,7 +69,12 @@ public final class AccessControl {
         plainGroupRules = rules.stream().map(CompiledRule::withoutDenyAll).toList();
     }
 
-    /** @param templates the topics with placeholders */
+    /**
+     * A rule with its topics parsed.
+     *
+     * @param topics the topics without placeholders
+     * @param templates the topics with placeholders, which are resolved for each client
+     */
     private record CompiledRule(Rule rule, List<FilterLevels> topics, List<String> templates) {
 
         static CompiledRule of(Rule rule, List<String> topics) {
@@ -141,7 +153,10 @@ public final class AccessControl {
         return fileUsers.hash(username);
     }
 
-    /** Whether a client with this user name is anonymous. Some firmware always sends credentials. */
+    /**
+     * Whether a client that sends this user name is treated as anonymous. That is so if anonymous access is allowed and
+     * no users are configured, because some firmware always sends credentials.
+     */
     public boolean ignoresCredentials(String username) {
         return admitsAnonymous() && !settings.hasUsers() && !ClientName.isInstance(username);
     }
@@ -165,7 +180,11 @@ public final class AccessControl {
         return allows(client, false, filter);
     }
 
-    /** What a subscription may read, whatever the settings of its queue are or become. */
+    /**
+     * The scopes in which the rules let a client read with this subscription: a queue without groups, all groups, or
+     * one group. The result does not depend on the queue's settings, because those may change while the client is
+     * subscribed.
+     */
     public Set<QueueTopic.Scope> scopes(ClientName client, QueueTopic topic) {
         Set<QueueTopic.Scope> scopes = EnumSet.allOf(QueueTopic.Scope.class);
         if (!allows(client, topic.aclTopic())) {
@@ -205,7 +224,11 @@ public final class AccessControl {
                 .filter(rule -> !rule.allow());
     }
 
-    /** The groups that a client may read, and that a rule, its user name or its client ID single out. A guess. */
+    /**
+     * Guesses up to two groups of the queue that belong to this client. Candidates come from the topics of its allow
+     * rules, and from putting its user name or client ID into the queue's filter. Only groups that the client may read
+     * are returned.
+     */
     public List<String> ownGroups(ClientName client, MessageQueueSettings queue) {
         Stream<String> ofRules = rules.stream()
                 .filter(entry -> entry.rule.allow() && entry.selects(entry.rule.username(), client.username(), client))
@@ -231,7 +254,8 @@ public final class AccessControl {
         QueueTopic.Scope whole = queue.hasGroups() ? QueueTopic.Scope.ALL_GROUPS : QueueTopic.Scope.UNGROUPED;
         String filter = queue.topicFilter().value();
         String named = "$queue/" + queue.name();
-        // Only the deprecated form names a queue by its filter.
+        // A queue whose name starts with a slash is named after its filter, and only the deprecated $q/ form can
+        // subscribe to it.
         Stream<String> forms =
                 queue.name().startsWith("/") ? Stream.of("$q/" + filter) : Stream.of(named, named + "/" + filter);
         return forms.flatMap(form -> QueueTopic.parse(form).stream())
@@ -268,7 +292,7 @@ public final class AccessControl {
         return rule != null && rule.allow();
     }
 
-    /** Whether a deny rule decides on this message, rather than the default. */
+    /** Whether publishing is denied by an explicit deny rule, rather than because no rule matches. */
     public boolean deniesPublishingByRule(ClientName client, String topic) {
         Rule rule = firstMatch(client, true, topic);
         return rule != null && !rule.allow();
@@ -288,7 +312,7 @@ public final class AccessControl {
                 && rule.username().equals(client.username());
     }
 
-    /** The index of the deny rule that decides on this subscription; empty if an allow rule or the default does. */
+    /** The index of the first rule that matches this subscription, if that is a deny rule; otherwise empty. */
     public OptionalInt denyingRule(ClientName client, String filter) {
         Rule rule = firstMatch(client, false, filter);
         return rule == null || rule.allow()

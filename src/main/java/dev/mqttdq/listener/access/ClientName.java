@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClientName(@Nullable String username, String clientId) {
 
-    /** Whether it is a peer that connects on behalf of one of its consumers. */
+    /**
+     * Whether the client is an mqtt-dq instance with an internal account, such as a peer that connects on behalf of one
+     * of its own clients.
+     */
     public boolean isInstance() {
         return isInstance(username);
     }

@@ -56,7 +56,7 @@ public final class ConnectRequest {
         return Integer.toUnsignedLong(number(MqttProperties.MAXIMUM_PACKET_SIZE, -1));
     }
 
-    /** Request Problem Information. */
+    /** Whether the client accepts reason strings, which it states with Request Problem Information. */
     public boolean wantsReasons() {
         return number(MqttProperties.REQUEST_PROBLEM_INFORMATION, 1) != 0;
     }
@@ -107,12 +107,16 @@ public final class ConnectRequest {
         return Duration.ZERO;
     }
 
-    /** Validates the request before authentication. Retained messages may be unavailable altogether. */
+    /**
+     * Validates the request before authentication, and returns the reason to refuse it.
+     *
+     * @param retains whether the listener accepts retained messages
+     */
     public Optional<Refusal> problem(Limits limits, boolean retains) {
         if (maximumPacketSize() == 0 || number(MqttProperties.RECEIVE_MAXIMUM, 1) == 0) {
             return Optional.of(Refusal.PROTOCOL_ERROR);
         }
-        // Only MQTT 3.1 gets this far with an invalid will.
+        // PacketCheck has validated the will of later protocol versions, so only an MQTT 3.1 client can fail here.
         if (header.isWillFlag() && !isWillValid()) {
             return Optional.of(Refusal.MALFORMED);
         }
@@ -120,7 +124,7 @@ public final class ConnectRequest {
         if (header.properties().getProperty(MqttProperties.AUTHENTICATION_METHOD) != null) {
             return Optional.of(Refusal.UNKNOWN_METHOD);
         }
-        // [MQTT-3.2.2-13], because the CONNACK declares retain as unavailable
+        // [MQTT-3.2.2-13]: a server that does not support retained messages must refuse a retained will.
         boolean retainedWill = header.isWillFlag() && header.isWillRetain();
         if (retainedWill && !retains && mqtt5()) {
             return Optional.of(Refusal.RETAINED_WILL);

@@ -15,8 +15,8 @@ import java.time.Duration;
  * @param window the Receive Maximum, and the number of a session's QoS 2 messages whose repeats are recognized
  * @param unreadAnswers maximum responses that a client has not read; beyond it, its connection is closed
  * @param unsentBytes maximum bytes buffered for one client's socket; sending pauses above it
- * @param allUnsentBytes the same for all clients together, except for one message of {@code UnsentBytes#SMALL} bytes
- *     each
+ * @param allUnsentBytes maximum bytes buffered for all sockets together; beyond it, each client may still buffer one
+ *     message of up to {@code UnsentBytes#SMALL} bytes
  * @param stalled how long a client may read nothing, pause in a large packet, or wait for a bridge or queue to run
  * @param refusalDelay delay before a failed authentication is reported
  * @param closeTimeout from the last packet until the socket is closed, whether or not the client has read it

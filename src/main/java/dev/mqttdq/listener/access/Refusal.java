@@ -19,7 +19,7 @@ public enum Refusal {
     ANONYMOUS(0x87, 5),
     UNKNOWN_METHOD(0x8c, 5),
     RETAINED_WILL(0x9a, 0),
-    /** The wills of other clients use all the memory that this one could get. */
+    /** The wills of other clients already use all the memory that is available for this client's will. */
     NO_MEMORY_FOR_WILL(0x97, 3),
     /** This instance cannot store anything, so the client should try another. */
     DRAINING_OR_IN_STANDBY(0x88, 3),

@@ -1,4 +1,6 @@
-/** Who a client is, what it may do, and the limits and reasons for which it is refused. */
+/**
+ * Authentication and ACL rules of the listener, its resource limits, and the reasons for which it refuses a connection.
+ */
 @NullMarked
 package dev.mqttdq.listener.access;
 

@@ -19,7 +19,7 @@ public final class AckTimer {
     /**
      * A message in flight.
      *
-     * @param number counts the deliveries of the connection
+     * @param number the sequence number of this delivery on its connection
      * @param written whether the socket has accepted all of it
      */
     public record Pending(long number, String queue, boolean written) {}
@@ -27,7 +27,10 @@ public final class AckTimer {
     /** A client's connection. */
     public interface Connection {
 
-        /** The oldest message of each subscription, in the order of sending. If there is none, the timer stops. */
+        /**
+         * The oldest unacknowledged message of each subscription, in the order of sending. If there is none, the timer
+         * stops.
+         */
         List<Pending> pendingDeliveries();
 
         /** Whether an acknowledgement may be waiting behind packets that we have not read. */
@@ -48,12 +51,15 @@ public final class AckTimer {
         this.loop = loop;
     }
 
-    /** Call it when a message is sent while the timer is stopped. */
+    /** Starts the timer. Call it when a message is sent while the timer is stopped. */
     public void start() {
         loop.execute(() -> loop.schedule(INTERVAL, this::check));
     }
 
-    /** Reads the settings each time, so that a change also frees a device that is stuck already. */
+    /**
+     * Counts one interval against the oldest command that has a timeout. The queue's settings are read at each check,
+     * so that a new {@code ack_timeout} also applies to a device that is already stuck.
+     */
     private void check() {
         List<Pending> all = connection.pendingDeliveries();
         for (Pending pending : all) {

@@ -41,8 +41,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions of one client, and the consumers that serve them. A plain filter can read several queues, and all
- * plain filters within one group share a consumer. Confined to the event loop of its connection.
+ * The subscriptions of one client, and the consumers that serve them. A <i>plain filter</i> is an ordinary topic filter
+ * that names no queue. It can read one group in each of several queues, and all plain filters within one group share a
+ * consumer. Confined to the event loop of its connection.
  */
 public final class ClientSubscriptions {
 
@@ -62,7 +63,7 @@ public final class ClientSubscriptions {
     private final DeliveryWindow window;
     private final ConsumerContext context;
 
-    /** By the topic of the SUBSCRIBE. */
+    /** The subscriptions, by the topic filter that the client sent in its SUBSCRIBE. */
     private final Map<String, Subscribed> subscriptions = new LinkedHashMap<>(2);
 
     private List<QueueSubscription> consumers = List.of();
@@ -78,7 +79,12 @@ public final class ClientSubscriptions {
         maxReasonBytes = connect.wantsReasons() ? connect.maximumPacketSize() - SUBACK_BYTES : 0;
     }
 
-    /** @param resolution a rejection while a plain filter has no queue, or the rules deny a restored subscription */
+    /**
+     * One subscription and the queues that it reads.
+     *
+     * @param resolution the queues; or a rejection while a plain filter has no queue, or while the rules deny a
+     *     restored subscription
+     */
     private record Subscribed(Options options, Resolution resolution) {
 
         List<Resolved> queues() {
@@ -119,7 +125,10 @@ public final class ClientSubscriptions {
         return decided;
     }
 
-    /** Removes the rejected subscriptions. The SUBACK has the first reason, if the client wants problem information. */
+    /**
+     * Builds the SUBACK, and removes the rejected subscriptions. The reason string is that of the first rejection, and
+     * is included only if the client accepts reason strings.
+     */
     public MqttMessage suback(int packetId, List<Request> requests) {
         List<Integer> codes = new ArrayList<>();
         String reason = null;
@@ -159,7 +168,10 @@ public final class ClientSubscriptions {
                         isLockedOut(topic)));
     }
 
-    /** Names the deny rule that decides, if there is one. Only the operator sees this. */
+    /**
+     * The advice for the operator about a rejected subscription. It names the deny rule that caused the rejection, if
+     * there is one. The client never sees this text.
+     */
     private String adviceOn(String asked, Rejection rejection) {
         if (!rejection.equals(Rejection.NOT_ALLOWED)) {
             return rejection.advice();
@@ -181,7 +193,7 @@ public final class ClientSubscriptions {
         if (added.queues().stream().anyMatch(queue -> isDenied(queue.topic(), scopesOf(queue)))) {
             return Rejection.NOT_ALLOWED;
         }
-        // A peer limits its own clients.
+        // The limit does not apply to a peer, which has already applied it to its own client.
         if (subscriptions.size() >= context.limits().subscriptions()
                 && !subscriptions.containsKey(asked)
                 && !client.isInstance()) {
@@ -193,7 +205,8 @@ public final class ClientSubscriptions {
 
     private Resolution resolve(String asked, Supplier<List<MessageQueueSettings>> queues) {
         if (client.isInstance() && Resolution.isPlain(asked)) {
-            // A relay names its queue. Its plain filters are those of its device.
+            // A peer that relays a device names the queue in a subscription of its own. Its plain filters are the
+            // device's: they only restrict that subscription, and select no further queue.
             return new Resolution.Granted(List.of());
         }
         return Resolution.of(
@@ -215,7 +228,7 @@ public final class ClientSubscriptions {
         }
         MessageQueueSettings queue =
                 context.subscriptions().settingsOf(topic.name()).orElse(null);
-        // A peer has granted the subscription already, and would only retry.
+        // Do not reject a peer. It has already granted this subscription to its client, and would only retry.
         if (queue != null && topic.targetIn(queue).isEmpty() && !client.isInstance()) {
             if (queue.hasGroups()) {
                 return CompletableFuture.completedFuture(Rejection.noGroup(topic, queue));
@@ -248,7 +261,10 @@ public final class ClientSubscriptions {
                         (created, failure) -> failure == null ? null : Rejection.notCreated(failure));
     }
 
-    /** Applies the changes of the subscriptions. The first messages may arrive immediately. */
+    /**
+     * Attaches and detaches consumers so that they match the current subscriptions. The first messages may arrive
+     * immediately.
+     */
     public void updateConsumers() {
         Map<Resolved, QueueSubscription> unused = new LinkedHashMap<>();
         consumers.forEach(consumer -> unused.put(consumer.resolved(), consumer));
@@ -256,7 +272,8 @@ public final class ClientSubscriptions {
         for (Subscribed subscribed : subscriptions.values()) {
             for (Resolved queue : subscribed.queues()) {
                 if (!wanted.containsKey(queue)) {
-                    // A known consumer stays attached to its queue (3.8.4).
+                    // Reuse an existing consumer, so that subscribing again does not interrupt delivery (MQTT 5.0
+                    // section 3.8.4).
                     QueueSubscription consumer = Objects.requireNonNullElseGet(
                             unused.remove(queue),
                             () -> new QueueSubscription(window, queue, subscribed.options, scopesOf(queue)));
@@ -279,7 +296,10 @@ public final class ClientSubscriptions {
         });
     }
 
-    /** Restricts a group's consumer to the plain filters, unless one of them covers the group. */
+    /**
+     * Sets which messages a consumer accepts. If the client's plain filters match only a part of the consumer's group,
+     * it accepts only the topics that they match. If one filter covers the whole group, it accepts all.
+     */
     private void configure(QueueSubscription consumer, Options options) {
         TopicFilter whole = consumer.topic().filter();
         Options covering = null;
@@ -318,7 +338,10 @@ public final class ClientSubscriptions {
         return aclTopics(asked).anyMatch(topic -> context.access().get().locksOut(client, false, topic));
     }
 
-    /** The subscription in the form that the rules name, for each queue that it can mean. */
+    /**
+     * The subscription in the {@code $queue/…} form that ACL rules use. A plain filter yields one such topic for each
+     * queue in which it selects a group.
+     */
     private Stream<String> aclTopics(String asked) {
         Stream<QueueTopic> topics = QueueTopic.parse(asked)
                 .map(Stream::of)
@@ -355,7 +378,9 @@ public final class ClientSubscriptions {
     }
 
     /**
-     * No SUBACK can tell the client of a problem with its queue, so the subscription stays and the operator is told.
+     * Restores one subscription, and returns its rejection or null. No SUBACK can tell the client about a problem with
+     * the queue. The subscription therefore stays, the problem is reported to the operator, and the creation of a
+     * missing queue is retried.
      */
     private @Nullable Rejection resubscribe(String topic, Options options) {
         Rejection rejection = subscribe(topic, options);
@@ -372,7 +397,10 @@ public final class ClientSubscriptions {
         return rejection;
     }
 
-    /** Retries while the client is connected and subscribed, and its queue is missing. */
+    /**
+     * Retries the auto-creation of a queue with a growing delay, while the client is connected and subscribed and the
+     * queue is missing.
+     */
     private void retryCreation(String topic, Duration delay) {
         context.loop().schedule(delay, () -> {
             if (connection.isClosed() || !subscriptions.containsKey(topic) || !isQueueMissing(topic)) {
@@ -394,11 +422,12 @@ public final class ClientSubscriptions {
                 .isPresent();
     }
 
-    /** All subscriptions, for {@link #restore}. */
+    /** All subscriptions, in the form that the session keeps and later passes to {@link #restore}. */
     private Map<String, Options> kept() {
         Map<String, Options> all = new LinkedHashMap<>(2);
         subscriptions.forEach((topic, subscription) -> all.put(topic, subscription.options()));
-        // A device usually has one, for which the copy is far smaller. Several need their order.
+        // A device usually has one subscription, for which Map.copyOf takes far less memory. Several subscriptions stay
+        // in the LinkedHashMap, because their order matters.
         return all.size() == 1 ? Map.copyOf(all) : all;
     }
 
@@ -406,7 +435,8 @@ public final class ClientSubscriptions {
     public boolean authorize() {
         for (QueueSubscription subscription : consumers) {
             Set<QueueTopic.Scope> scopes = scopesOf(subscription.resolved());
-            // A change of the queue alone only silences a subscription.
+            // Disconnect only if the result of the rules has changed. If only the queue's settings have changed, the
+            // client stays connected, and the subscription receives nothing.
             if (subscription.allow(scopes) && isDenied(subscription.topic(), scopes)) {
                 return false;
             }
@@ -424,7 +454,8 @@ public final class ClientSubscriptions {
                 changed |= !now.equals(known.resolution);
                 entry.setValue(new Subscribed(known.options, now));
             } else if (known.resolution instanceof Rejection) {
-                // This only replaces the entry's value, which the iteration allows.
+                // resubscribe changes the map that is being iterated. That is safe, because it only replaces the value
+                // of an existing key.
                 changed |= resubscribe(entry.getKey(), known.options) == null;
             }
         }
@@ -433,7 +464,10 @@ public final class ClientSubscriptions {
         }
     }
 
-    /** If this instance does not know the queue, its dispatcher still enforces the scopes. */
+    /**
+     * Whether the allowed scopes exclude what the subscription would read. If this instance does not know the queue,
+     * any scope is enough for now, because the queue's dispatcher enforces the scopes too.
+     */
     private boolean isDenied(QueueTopic topic, Set<QueueTopic.Scope> scopes) {
         if (scopes.isEmpty()) {
             return true;
@@ -463,12 +497,17 @@ public final class ClientSubscriptions {
         return unsuback.build();
     }
 
-    /** A device handles its commands in order, so the close counts as a failure only of the oldest one. */
+    /**
+     * Ends all subscriptions because the connection has closed. A device handles its commands in order, so only the
+     * subscription with the oldest unacknowledged command gets this cause, which may count as a failed delivery. The
+     * others end normally.
+     */
     public void endAll(CloseCause cause) {
         List<QueueSubscription> busy = window.awaitingAcknowledgements();
         Optional<QueueSubscription> oldest =
                 busy.stream().filter(this::readsAsDevice).findFirst();
-        // There is no oldest one if this instance does not know the queue of a relayed command.
+        // If no device subscription has a command in flight, every subscription gets the cause. That includes a command
+        // from a peer's queue whose settings this instance does not know.
         Stream.concat(busy.stream(), consumers.stream())
                 .distinct()
                 .forEach(

@@ -5,12 +5,16 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets a device finish its commands before a refused publish closes its connection. It would otherwise run a command
- * at each reconnect, and never get to acknowledge it. Confined to the listener's thread.
+ * Lets a device finish its commands before a refused publish closes its connection. Without the delay, the device would
+ * receive and run the same command after each reconnect, and be disconnected before it could acknowledge it. Confined
+ * to the listener's thread.
  */
 public final class DelayedClose {
 
-    /** The device resends the refused message at each connect, so this may be its only time to get commands. */
+    /**
+     * How long commands are still delivered after the refusal. The device resends the refused message at each connect,
+     * so this may be its only chance to receive commands.
+     */
     private static final Duration DELIVERY_TIME = Duration.ofSeconds(1);
 
     private static final Duration ACK_TIME = Duration.ofSeconds(5);

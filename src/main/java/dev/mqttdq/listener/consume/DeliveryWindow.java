@@ -48,13 +48,13 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
     private final ConsumerConnection connection;
     private final long connectedAtNanos;
 
-    /** Null for a peer, which times its own clients. */
+    /** Null if the client is a peer, because a peer enforces {@code ack_timeout} for its own clients. */
     private final @Nullable AckTimer ackTimer;
 
-    /** Guarded by this. */
+    /** Whether the {@link #ackTimer} is running; guarded by this. */
     private boolean timing;
 
-    /** Guarded by this. */
+    /** The number of messages sent on this connection; guarded by this. */
     private long sent;
 
     private record InFlight(
@@ -72,16 +72,19 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
     /** Guarded by this. */
     private boolean closed;
 
-    /** Guarded by this. */
+    /** The subscriptions that found no capacity, each with the callback that wakes it; guarded by this. */
     private Map<QueueSubscription, Runnable> waiting = Collections.emptyMap();
 
     /** The number of messages not yet written to the socket; guarded by this. */
     private int unwritten;
 
-    /** Guarded by this; changed only on the connection's event loop. */
+    /**
+     * The only queues that may send at present, or null for all. Guarded by this, and changed only on the connection's
+     * event loop.
+     */
     private @Nullable List<String> onlyQueues;
 
-    /** Guarded by this. */
+    /** The task of {@link #whenInflight} that has not run yet; guarded by this. */
     private @Nullable Runnable onInflight;
 
     /** @param unacknowledged the packet IDs in flight at the session's last disconnect, by message ID */
@@ -112,7 +115,7 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
         return client;
     }
 
-    /** See {@code Subscriber.connectionId}. */
+    /** Identifies this connection among those of the same client; see {@code Subscriber.connectionId}. */
     String connectionId() {
         if (client.isInstance()) {
             return Relays.connectionIdOf(Objects.requireNonNull(client.username()));
@@ -120,7 +123,7 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
         return Long.toHexString(connectedAtNanos);
     }
 
-    /** Thread-safe. */
+    /** Closes the client's connection. Thread-safe. */
     void disconnect(MqttReasonCodes.Disconnect reason) {
         channel.eventLoop().execute(() -> connection.disconnect(reason));
     }
@@ -157,7 +160,8 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
                 if (waiting.isEmpty()) {
                     waiting = new LinkedHashMap<>(2);
                 }
-                // Several instances may have messages for this subscription.
+                // Keep an earlier callback too: the queues of several instances may be waiting to send to this
+                // subscription.
                 waiting.merge(subscription, onCapacity, (one, other) -> () -> {
                     one.run();
                     other.run();
@@ -189,8 +193,8 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
     }
 
     /**
-     * Records a completed write. With none pending, a small message is always allowed, so blocked subscriptions are
-     * woken.
+     * Records a completed write. After the last pending write, it wakes the blocked subscriptions, because
+     * {@link UnsentBytes} always lets a client with an empty buffer send one small message.
      */
     private void written() {
         boolean wanted;
@@ -209,7 +213,8 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
         synchronized (this) {
             message = inflight.remove(packetId);
             if (message == null) {
-                // For the client that exchange is over, so a redelivery is a new one.
+                // The PUBACK may be for a delivery on the previous connection. The client regards that packet ID as
+                // finished, so a redelivery of the message must not reuse it.
                 resumable.values().remove(packetId);
             } else {
                 packetIds.acknowledged(packetId);

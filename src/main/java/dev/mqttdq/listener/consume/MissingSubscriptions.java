@@ -18,18 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names the clients that rely on a session which no longer has their subscriptions, while messages wait for them. Such
- * a client subscribes only once, and so receives nothing after its session has expired or was lost. Confined to the
- * listener's thread.
+ * Reports clients that expect their session to hold their subscriptions, although it does not, while messages wait for
+ * them. Such a client subscribes only once, and so receives nothing after its session has expired or was lost. Confined
+ * to the listener's thread.
  */
 public final class MissingSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(MissingSubscriptions.class);
 
-    /** Also the time that a client has to subscribe. */
+    /** The time between checks, which is also how long a client has to subscribe before it is checked. */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** Limits the clients, and also the queues of workers. Each check may be a request to another instance. */
+    /**
+     * The maximum number of clients, and of worker queues, that are checked in one interval. Each check may need a
+     * request to another instance.
+     */
     private static final int CHECKS_PER_INTERVAL = 20;
 
     private static final int MAX_CLIENTS = 1_000;
@@ -41,10 +44,16 @@ public final class MissingSubscriptions {
 
         boolean isConnected();
 
-        /** The groups that it may read, and that its ACL rules, user name or client ID single out. */
+        /**
+         * The groups of this queue that probably belong to the client, judging by its ACL rules, user name and client
+         * ID.
+         */
         List<String> ownGroups(MessageQueueSettings queue);
 
-        /** Whether it may read the whole queue, and is not known as a publisher. A guess. */
+        /**
+         * Guesses whether the client is a worker of this queue: it may read the whole queue, and is not known to only
+         * publish.
+         */
         boolean mayBeWorkerOf(MessageQueueSettings queue);
     }
 
@@ -53,7 +62,7 @@ public final class MissingSubscriptions {
     private final TaskLoop loop;
     private final RandomGenerator random;
 
-    /** When each was added, the earliest first. */
+    /** The clients to check, each with the time at which it was added, the earliest first. */
     private final Map<Client, Long> waiting = new LinkedHashMap<>();
 
     private final Set<Client> checking = new LinkedHashSet<>();
@@ -99,7 +108,7 @@ public final class MissingSubscriptions {
         for (Client client : checking) {
             waiting.remove(client);
             if (client.isConnected()) {
-                // Its first message may come days later.
+                // Check a connected client again later, because the first message for it may arrive days from now.
                 waiting.put(client, now);
             }
         }
@@ -110,7 +119,10 @@ public final class MissingSubscriptions {
         schedule();
     }
 
-    /** It is random, because taking turns could keep pairing the same clients with the same queues. */
+    /**
+     * Chooses the queues to check in this interval. The choice is random: clients are checked in rotation, and rotating
+     * the queues too could keep pairing the same clients with the same queues.
+     */
     private List<MessageQueueSettings> sampleOf(List<MessageQueueSettings> all) {
         if (all.size() <= CHECKS_PER_INTERVAL) {
             return all;

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses the packet IDs of the deliveries to one client, over all its connections. Clients acknowledge a job on
  * whichever connection is open when it is done, even after a clean start or our restart. Such a PUBACK must not match
- * another message. So an ID that was in flight at a disconnect is retired, and each run of the service has its own
- * range of IDs. Thread-safe.
+ * another message. So an ID that was in flight at a disconnect is <i>retired</i>, which means that it is not used for
+ * further messages, and each run of the service has its own range of IDs. Thread-safe.
  */
 public final class PacketIds {
 
@@ -28,7 +28,7 @@ public final class PacketIds {
     private static final int VERSION = 1;
     private static final int MIN_RETIRED = 1_000;
 
-    /** Stands for each empty set, so that an idle device has none. It is never changed. */
+    /** The shared value of every empty set, so that an idle device allocates no set. It is never modified. */
     private static final BitSet NONE = new BitSet(0);
 
     private final int firstId;
@@ -36,18 +36,24 @@ public final class PacketIds {
     /** The retired IDs by position, which is the distance from {@link #firstId}. */
     private BitSet retired = NONE;
 
-    /** The generation before, so that at least the last {@link #MIN_RETIRED} are remembered. */
+    /**
+     * The previous set of retired IDs. When {@link #retired} is full, it replaces this set, so at least the last
+     * {@link #MIN_RETIRED} IDs stay retired.
+     */
     private BitSet retiredEarlier = NONE;
 
     /**
-     * The IDs that are in flight on any connection. One that is half-open has not retired its IDs, although its client
-     * has left it.
+     * The IDs that are in flight on any connection that uses this object. They include those of a half-open connection,
+     * which its client has abandoned but which has not been closed, and so has not retired its IDs.
      */
     private BitSet taken = NONE;
 
     private int position;
 
-    /** Grows beyond the range only for a client with thousands of messages in flight. */
+    /**
+     * The number of IDs to choose from. It grows beyond the range only for a client with thousands of messages in
+     * flight.
+     */
     private int span = RANGE_SIZE;
 
     /** @param position where to start in the range; random, because instances of a cluster may have the same range */
@@ -56,9 +62,12 @@ public final class PacketIds {
         this.position = position;
     }
 
-    /** Returns the range after that of the last run, and stores it. Blocks. */
+    /**
+     * Chooses the range for this run of the service, which is the one after that of the last run, and stores the
+     * choice. Blocks.
+     */
     public static int nextRange(Catalog catalog, RandomGenerator random) {
-        // Releases without ranges count from 1.
+        // If no range is stored, choose one at random. Avoid range 0, which releases without ranges used.
         int range = 1 + random.nextInt(RANGES - 1);
         try {
             Properties stored = VersionedProperties.read(catalog, KEY, VERSION).properties();
@@ -69,7 +78,7 @@ public final class PacketIds {
             stored.setProperty(RANGE, Integer.toString(range));
             new VersionedProperties(VERSION, stored).write(catalog, KEY);
         } catch (StorageException e) {
-            // Consumers must be able to empty a full disk.
+            // Continue without saving: otherwise consumers could not connect and free a full disk.
             log.warn(
                     "Listener: cannot store its range of packet IDs: {}; the next start may use the same",
                     e.getMessage());
@@ -78,9 +87,11 @@ public final class PacketIds {
     }
 
     /**
-     * Returns 0 if none is free. Clients without a client ID may take the whole range together, and then share IDs.
+     * Returns the next free packet ID, or 0 if there is none. It prefers an ID that is in flight on no connection.
+     * Clients without a client ID share this object and may use up the range together; the ID is then only free on the
+     * calling connection.
      *
-     * @param inFlight on the connection that will use the ID
+     * @param inFlight tests whether an ID is in flight on the connection that will use it
      */
     synchronized int next(IntPredicate inFlight) {
         int id = firstFree(candidate -> inFlight.test(candidate) || taken.get(positionOf(candidate)));
@@ -135,13 +146,16 @@ public final class PacketIds {
         return span > position;
     }
 
-    /** They stay retired even after a PUBACK, because a message that was sent twice is acknowledged twice. */
+    /**
+     * Retires the IDs that were in flight at a disconnect. They stay retired even after a PUBACK, because a message
+     * that was sent twice is acknowledged twice.
+     */
     synchronized void retire(Collection<Integer> ids) {
         if (retired.cardinality() >= MIN_RETIRED) {
             retiredEarlier = retired;
             retired = NONE;
         }
-        // The limit leaves IDs to use, whatever the window is.
+        // Retire at most a third of all IDs, so that some stay usable even if the client's window is very large.
         ids.stream().limit(DeliveryWindow.LARGEST / 3).forEach(id -> retired = with(retired, id));
         ids.forEach(this::acknowledged);
     }

@@ -75,7 +75,10 @@ public final class QueueSubscription implements Subscriber {
             this(identifier == 0 ? List.of() : List.of(identifier), retainAsPublished, noLocal);
         }
 
-        /** One delivery carries the identifiers of all matching subscriptions (3.3.4). */
+        /**
+         * Adds the Subscription Identifiers of another subscription, because one delivery carries those of all matching
+         * subscriptions (3.3.4).
+         */
         private Options withIdentifiersOf(Options other) {
             List<Integer> all = Stream.concat(identifiers.stream(), other.identifiers.stream())
                     .toList();
@@ -89,7 +92,8 @@ public final class QueueSubscription implements Subscriber {
     /**
      * The messages that the client accepts, and their options.
      *
-     * @param restricted whether it accepts only what the filters match. Otherwise they only add their identifiers.
+     * @param restricted whether the client accepts only the topics that the filters match. Otherwise it accepts all,
+     *     and a matching filter only adds its Subscription Identifier.
      */
     record Selection(Options options, List<Filter> filters, boolean restricted) {
 
@@ -105,7 +109,7 @@ public final class QueueSubscription implements Subscriber {
         }
     }
 
-    /** Applies to subsequent messages. */
+    /** Replaces the selection for subsequent messages, and tells the queue if the filters have changed. */
     void change(Selection changed) {
         List<String> before = filters();
         selection = changed;
@@ -136,7 +140,7 @@ public final class QueueSubscription implements Subscriber {
         return resolved.topic();
     }
 
-    /** Applies the ACL rules, and returns whether their result has changed. */
+    /** Sets the scopes that the ACL rules allow, and returns whether they have changed. */
     boolean allow(Set<QueueTopic.Scope> scopes) {
         boolean changed = !scopes.equals(allowed);
         allowed = scopes;
@@ -220,7 +224,10 @@ public final class QueueSubscription implements Subscriber {
         return selection.options.noLocal();
     }
 
-    /** A peer has appended it to the properties of a relayed message. */
+    /**
+     * The ID of a delivered message; null if it has none. For a message that is relayed from a peer's queue, the ID is
+     * in the last user property named {@value #ID}, which that peer has appended.
+     */
     static @Nullable String messageId(Delivery delivery) {
         if (delivery.id() != null) {
             return delivery.id();
@@ -233,7 +240,8 @@ public final class QueueSubscription implements Subscriber {
     }
 
     /**
-     * The queue may still wait for the messages in flight, so {@link #end} must follow if there are any at the close.
+     * Stops further deliveries. The queue may still wait for the acknowledgements of messages in flight, so the caller
+     * must also call {@link #end} if any remain when the connection closes.
      */
     void unsubscribe() {
         stop(QueueSubscriptions.Attachment::unsubscribe);
@@ -252,8 +260,8 @@ public final class QueueSubscription implements Subscriber {
     }
 
     /**
-     * Builds the message for the client. Without Retain As Published, the retain flag would mark a retained message,
-     * which a queue never delivers (3.3.1.3).
+     * Builds the message for the client. The retain flag is set only with Retain As Published. Without that option, the
+     * flag would tell the client that this is a broker's retained message, which a queue never delivers (3.3.1.3).
      */
     static OutboundPublish publish(Delivery delivery, QueueTopic subscribed, Options options) {
         ApplicationMessage message = delivery.message();
@@ -277,7 +285,7 @@ public final class QueueSubscription implements Subscriber {
                 message.properties().withUserProperties(properties));
     }
 
-    /** An upper bound for its MQTT 5 packet size, within a few bytes. */
+    /** An upper bound for the size of the message's MQTT 5 packet, accurate to a few bytes. */
     static long size(OutboundPublish publish, Options options) {
         return publish.packetSize() + (long) options.identifiers().size() * IDENTIFIER_BYTES;
     }

@@ -11,15 +11,23 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The queues that a topic of a SUBSCRIBE means, or why there is none. */
+/** The queues that a topic filter in a SUBSCRIBE refers to, or the reason why there is none. */
 public sealed interface Resolution permits Resolution.Granted, Rejection {
 
     record Granted(List<Resolved> queues) implements Resolution {}
 
-    /** @param plain whether the client has named no queue, and so can read only one group, which the topic selects */
+    /**
+     * A subscription to one queue.
+     *
+     * @param plain whether the client sent an ordinary filter that names no queue. It can then read only the one group
+     *     that the filter selects.
+     */
     record Resolved(QueueTopic topic, boolean plain) {
 
-        /** Narrows what the ACL allows for the topic. */
+        /**
+         * Reduces the scopes that the ACL allows to those that this subscription can use: only one group, if it is
+         * plain.
+         */
         public Set<Scope> scopes(Set<Scope> allowed) {
             if (!plain) {
                 return allowed;
@@ -29,8 +37,10 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
     }
 
     /**
-     * @param formerNames those of a queue's name that it still serves
-     * @param acl what the client may read with a topic
+     * Finds the queues for a requested topic filter.
+     *
+     * @param formerNames returns the earlier names of a renamed queue, under which it still serves subscriptions
+     * @param acl returns the scopes in which the client may read with a given subscription
      */
     static Resolution of(
             String requested,
@@ -52,7 +62,10 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
         return !MessageQueueSettings.isOfListener(topic) && !topic.startsWith("$share/");
     }
 
-    /** A reason names a queue or its filter only to a client that may read it. */
+    /**
+     * Finds the device queues in which a plain filter selects a group that the client may read. A rejection reveals
+     * details of a queue, such as its filter, only to a client that may read that queue.
+     */
     private static Resolution ofPlain(
             String filter,
             List<MessageQueueSettings> queues,
@@ -77,14 +90,15 @@ public sealed interface Resolution permits Resolution.Granted, Rejection {
                 otherwise = Rejection.NOT_ALLOWED;
             }
         }
-        // A filter that is meant for one queue must not dead-letter the commands of another that it merely overlaps.
+        // Prefer the queues in which the filter covers a whole group. In a queue that it matches only in part, the
+        // commands that it does not match would be dead-lettered, although the filter was meant for another queue.
         List<Resolved> matching = covered.isEmpty() ? partly : covered;
         return matching.isEmpty() ? otherwise : new Granted(List.copyOf(matching));
     }
 
     /**
-     * The filter as a subscription to this queue. The rules may still have a former name of the queue, which serves its
-     * subscriptions until another queue takes it.
+     * Converts a plain filter into a subscription to this queue. If the ACL rules allow it only under a former name of
+     * the queue, that name is used: a renamed queue serves its former name until another queue takes it.
      */
     private static Optional<QueueTopic> topicIn(
             MessageQueueSettings queue, String filter, List<String> formerNames, Function<QueueTopic, Set<Scope>> acl) {

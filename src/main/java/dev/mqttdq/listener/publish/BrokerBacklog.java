@@ -18,7 +18,7 @@ final class BrokerBacklog {
 
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
-    /** Sorted, because those that were in flight return after later ones have been added. */
+    /** Sorted by sequence number, because messages that were in flight come back after later ones have been added. */
     private final NavigableSet<QueuedPublish> messages =
             new TreeSet<>(Comparator.comparingLong(entry -> entry.sequence));
 
@@ -52,7 +52,10 @@ final class BrokerBacklog {
         return all;
     }
 
-    /** Tests the oldest first, and each after the removal of the earlier ones. Returns whether any was removed. */
+    /**
+     * Removes the matching messages, and returns whether there were any. Messages are tested from the oldest on, and
+     * each is passed to {@code removed} before the next is tested.
+     */
     boolean remove(Predicate<QueuedPublish> which, Consumer<QueuedPublish> removed) {
         int before = messages.size();
         for (Iterator<QueuedPublish> all = messages.iterator(); all.hasNext(); ) {

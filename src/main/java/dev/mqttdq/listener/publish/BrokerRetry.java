@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Retries the {@link BrokerBacklog}s of all clients together, the oldest message first. A device can return with a new
- * client ID, and the will of its old one must not follow its new status. Confined to the listener's thread.
+ * Retries the {@link BrokerBacklog}s of all clients together, the oldest message first. The order across clients
+ * matters because a device can reconnect with a new client ID. The will of its old connection must not reach the broker
+ * after the status message of its new one. Confined to the listener's thread.
  */
 public final class BrokerRetry {
 
@@ -25,7 +26,10 @@ public final class BrokerRetry {
         this.loop = loop;
     }
 
-    /** While this is true, a further message for the broker must join its backlog, or it could overtake older ones. */
+    /**
+     * Whether any client has a backlog. While one does, each new message for the broker must join its client's backlog
+     * too, or it could overtake older messages.
+     */
     boolean isPending() {
         return !queues.isEmpty();
     }

@@ -38,7 +38,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfiguredRouting implements Routing {
 
-    /** Stands for the queues that are not known yet. No queue can have this name, so messages wait for it. */
+    /**
+     * A placeholder destination that is used until the queue registry is loaded. No queue can have this name, so it is
+     * never available, and messages wait until their real destinations are known.
+     */
     private static final Destination UNKNOWN_QUEUES = new Destination(Destination.Kind.QUEUE, "registry (not loaded)");
 
     private final Supplier<Configuration> configurations;
@@ -83,7 +86,10 @@ public final class ConfiguredRouting implements Routing {
                     configuration, queues, queuesEnabled, selections, filters, configuration.hasLocalBroker(all));
         }
 
-        /** The registry gets a declared queue only after the configuration is active. */
+        /**
+         * The queues in the registry, plus those that the configuration declares and the registry does not have yet.
+         * The registry learns of a declared queue only after the configuration has become active.
+         */
         private static List<MessageQueueSettings> withDeclared(
                 Map<String, QueueDefinition> queues, Configuration configuration) {
             List<MessageQueueSettings> registered =
@@ -260,7 +266,7 @@ public final class ConfiguredRouting implements Routing {
             return null;
         }
         BrokerSettings peer = owner.asBroker(destination.username());
-        // Two instances with one name must not disconnect each other.
+        // The run ID keeps two instances with the same node name from taking over each other's connection.
         String clientId = configuration.nodeName() + "-" + Integer.toHexString(network.runId());
         return ConnectionSettings.ofPublisher(peer, ProtocolVersion.V5, clientId, peer.keepalive());
     }

@@ -17,7 +17,7 @@ public record Destination(Kind kind, String name) {
         BROKER
     }
 
-    /** The user name under which an instance publishes to this destination alone. */
+    /** The internal user name under which an mqtt-dq instance can publish to this destination, and to no other. */
     public String username() {
         return PeerListenerEndpoint.USERNAMES + kind + "/" + name;
     }

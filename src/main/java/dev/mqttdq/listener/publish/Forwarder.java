@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards messages in order to the local broker, or to the listener of the peer that stores them. They are only in
  * memory here, so their publisher is acknowledged after the receiver has acknowledged them. Those in flight at a
- * reconnect are sent again. Its state belongs to its loop; any thread may call {@link #store} and {@link #close}.
+ * reconnect are sent again. The state is confined to the forwarder's own loop, but any thread may call {@link #store}
+ * and {@link #close}.
  *
  * <p>All clients share the connection to the broker. After the broker has closed it, the messages that were in flight
  * are resent one at a time, so that only the poison message is rejected.
@@ -47,7 +48,10 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
      */
     private static final Duration BROKER_TIMEOUT = Duration.ofSeconds(30);
 
-    /** A message is poison after the broker has closed the connection this often with only it in flight. */
+    /**
+     * A message counts as a poison message once the broker has closed the connection this many times while it was the
+     * only message in flight.
+     */
     private static final int MAX_CLOSES_ALONE = 3;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
@@ -70,7 +74,7 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
 
     private volatile boolean unreachable;
 
-    /** Guarded by this, so that no batch reaches the loop after its last task. */
+    /** Guarded by this, so that no batch is submitted to the loop after the task that closes the forwarder. */
     private boolean closed;
 
     private static final class ForwardedMessage {
@@ -145,7 +149,10 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         return unreachable;
     }
 
-    /** Messages for an unreachable peer stay with the listener, because another instance may take over. */
+    /**
+     * Refuses messages while the peer is disconnected. They then stay in the listener's queue, from which they can go
+     * to another instance if that takes over the bridge or queue.
+     */
     @Override
     public boolean takes(String topic) {
         return !toPeer || connection != null;
@@ -181,7 +188,8 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         while (!waiting.isEmpty() && hasRoomFor(waiting.element())) {
             ForwardedMessage next = waiting.remove();
             long waitedNanos = loop.nanoTime() - next.queuedAtNanos;
-            // A peer's bridge or queue counts its own expired messages. For the broker, the PublishQueue does.
+            // An expired message is still sent to a peer, whose bridge or queue drops and counts it. One for the local
+            // broker is returned to its PublishQueue, which counts it.
             if (poison.contains(next.received) || (!toPeer && MessageExpiry.hasPassed(next.received, waitedNanos))) {
                 next.complete(false);
                 continue;
@@ -192,7 +200,8 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
             open.publish(
                     new OutboundPublish(
                             message.topic(), message.payload(), message.qos(), message.retain(), message.properties()),
-                    // A peer's PINGRESP confirms nothing, because a listener under backpressure sends it unrequested.
+                    // For the broker, a PINGRESP confirms earlier QoS 0 messages. From a peer it confirms nothing,
+                    // because a listener under backpressure sends PINGRESPs unrequested.
                     toPeer ? new PublishExchange() : new PublishExchange(() -> {}),
                     false,
                     refusal -> loop.execute(() -> onResponse(next, refusal)));
@@ -202,7 +211,10 @@ final class Forwarder implements PublishTarget, ConnectionListener<PublishingCon
         }
     }
 
-    /** The broker's Receive Maximum does not apply to QoS 0. */
+    /**
+     * Whether the message may be sent now. A message that is suspected of being poison must be in flight alone. Others
+     * are limited by the broker's Receive Maximum, which does not apply to QoS 0.
+     */
     private boolean hasRoomFor(ForwardedMessage next) {
         return inFlight.isEmpty()
                 || (!next.suspect

@@ -8,7 +8,10 @@ final class MessageExpiry {
 
     private MessageExpiry() {}
 
-    /** A message that has not waited is never expired, so its receiver decides what an interval of 0 means. */
+    /**
+     * Whether the message has expired while it waited. A wait of less than a second never expires a message, so the
+     * receiver decides what an interval of 0 means.
+     */
     static boolean hasPassed(InboundPublish publish, long waitedNanos) {
         Long interval = publish.properties().messageExpiry();
         return interval != null && TimeUnit.NANOSECONDS.toSeconds(waitedNanos) >= Math.max(1, interval);

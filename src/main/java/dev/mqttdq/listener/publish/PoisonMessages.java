@@ -9,20 +9,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages on which the local broker has closed the connection. They are refused for a while without another try,
- * because each try interrupts all clients. Belongs to the forwarder's loop.
+ * The messages on which the local broker has closed the connection. They are refused for a while without being sent
+ * again, because all clients share the connection, and each close interrupts them all. Confined to the forwarder's
+ * loop.
  */
 final class PoisonMessages {
 
     private static final long REMEMBERED_NANOS = Duration.ofMinutes(5).toNanos();
     private static final int CAPACITY = 1_000;
 
-    /** Stands for all messages with characters that a receiver may treat as malformed (MQTT 5.0 section 1.5.4). */
+    /**
+     * The one fingerprint of all messages with characters that a receiver may treat as malformed (MQTT 5.0 section
+     * 1.5.4). If the broker closes the connection on one such message, all of them are refused.
+     */
     private static final long DISALLOWED_CHARACTERS = 0;
 
     private final LongSupplier nanoTime;
 
-    /** The time of each finding by its fingerprint, oldest first. */
+    /** When each poison message was detected, by its fingerprint, oldest first. */
     private final Map<Long, Long> foundAtNanos = new LinkedHashMap<>();
 
     PoisonMessages(LongSupplier nanoTime) {
@@ -58,7 +62,7 @@ final class PoisonMessages {
                         .anyMatch(property -> isDisallowed(property.key()) || isDisallowed(property.value()));
     }
 
-    /** Control characters and Unicode non-characters. */
+    /** Whether the text contains a control character or a Unicode non-character. */
     private static boolean isDisallowed(@Nullable String text) {
         return text != null
                 && text.codePoints()

@@ -12,11 +12,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bounds the heap of all publishes between the sockets and storage. Confined to the listener's thread.
  *
- * <p>Messages with the same destinations form a lane. A lane may hold only as much as it leaves free, so a blocked
+ * <p>The memory is divided into <i>pools</i> for small packets, large packets and wills. Within a pool, messages with
+ * the same destinations form a <i>lane</i>. A lane may hold no more memory than remains free in its pool, so a blocked
  * destination never uses up a pool. Within a lane, clients get equal shares and are served in order.
  *
- * <p>Large packets have their own pool, and are charged as their bytes arrive. One may grow only while all the rest of
- * it would fit. That is the banker's algorithm: some upload can always finish, so they cannot deadlock.
+ * <p>A large packet is charged as its bytes arrive. It gets more memory only while the whole remainder of the packet
+ * would fit too. That is the banker's algorithm: at least one incomplete packet can always finish, so they cannot
+ * deadlock.
  */
 public final class PublishBudget {
 
@@ -27,8 +29,8 @@ public final class PublishBudget {
     private static final long MAX_SHARE_BYTES = 2L << 20;
 
     /**
-     * An upload is a large packet that is still arriving. While there are others, it must leave up to this multiple of
-     * its size free, so that smaller packets can pass.
+     * An <i>upload</i> is a large packet that is still arriving. While its lane has other uploads, it must leave up to
+     * this multiple of its size free, so that smaller packets can still be received.
      */
     private static final int UPLOAD_HEADROOM = 4;
 
@@ -130,7 +132,10 @@ public final class PublishBudget {
             return shares.computeIfAbsent(client, any -> new Share(this, client));
         }
 
-        /** An empty lane may overdraw the pool by one message. The configuration bounds the number of lanes. */
+        /**
+         * Whether a request fits into the lane at once. An empty lane always accepts one message, even if that exceeds
+         * the pool's limit. The excess is bounded, because the configuration bounds the number of lanes.
+         */
         boolean fitsWhole(long bytes) {
             return usedBytes == 0 || usedBytes + bytes <= pool.limitBytes - pool.usedBytes;
         }
@@ -139,7 +144,12 @@ public final class PublishBudget {
             return pool.incremental ? fitsUpload(request, decodedBytes) : fitsWhole(request.claimBytes);
         }
 
-        /** @param unstoredBytes how much of {@link #decodedBytes} to count */
+        /**
+         * Whether the whole upload would fit into the pool, with headroom to spare.
+         *
+         * @param unstoredBytes how much of {@link #decodedBytes} to count; pass 0 to ask whether the upload would fit
+         *     once the lane's complete messages are stored
+         */
         private boolean fitsUpload(Reservation upload, long unstoredBytes) {
             long others = pool.usedBytes - upload.heldBytes - decodedBytes + unstoredBytes;
             long otherUploads = usedBytes - decodedBytes - upload.heldBytes;
@@ -147,7 +157,10 @@ public final class PublishBudget {
             return others == 0 || others + upload.claimBytes + headroom <= pool.limitBytes;
         }
 
-        /** A request that only waits for storage keeps its position. One that waits for other uploads is overtaken. */
+        /**
+         * Grants the waiting requests in order. A request that will fit once earlier messages are stored blocks those
+         * behind it. A request that has to wait for other uploads to finish is skipped, so later ones may overtake it.
+         */
         void grantWaiting() {
             if (waiting.isEmpty()) {
                 return;
@@ -238,7 +251,10 @@ public final class PublishBudget {
             return !lane.waiting.isEmpty();
         }
 
-        /** Requests room for the first bytes of the packet. After false, repeat the call when notified. */
+        /**
+         * Requests memory for the first {@code bytes} bytes of the packet. If the result is false, the request waits;
+         * repeat the call when the reservation's {@code onGranted} callback has run.
+         */
         public boolean acquire(int bytes) {
             wantedBytes = bytes < packetBytes ? bytes : claimBytes;
             if (heldBytes >= wantedBytes) {

@@ -21,8 +21,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the messages of one client to their destinations, in order and in batches. It outlasts a connection, so that a
- * will or a QoS 0 message is neither lost with it nor overtaken by the next one. Confined to the listener's thread.
+ * Hands the messages of one client to their destinations, in order and in batches. The queue outlasts a connection, so
+ * that a will or a QoS 0 message is neither lost when the connection closes nor overtaken by the messages of the next
+ * connection. Confined to the listener's thread.
  *
  * <p>A message waits until all its destinations are available, is in flight until all have responded, and then has an
  * {@link Outcome}. MQTT 3 can refuse a message only by closing the connection, after which the client resends the later
@@ -38,29 +39,32 @@ public final class PublishQueue {
     /** The session of the client that publishes. */
     public interface Owner {
 
-        /** The message as a destination gets it. */
+        /** Returns the message in the form that this destination gets, which may have added user properties. */
         InboundPublish prepare(InboundPublish publish, Destination destination);
 
-        /** Some outcomes have changed. */
+        /** Called when the outcomes of messages may have changed, so that acknowledgements can be sent. */
         void progressed();
 
         /** Closes the connection, which makes the client send its unacknowledged messages again. */
         void requestResend(String cause);
 
         /**
-         * A message is not stored. {@code FAILED} is only reported if the client will not send it again.
+         * Reports a message that was not stored. The outcome {@code FAILED} is reported only if the client will not
+         * send the message again.
          *
          * @param closes whether this refusal closes the connection
          */
         void notStored(String topic, PublishRefusal refusal, boolean closes);
 
-        /** A message is acknowledged and not stored, as a setting demands. */
+        /** Reports a message that is acknowledged without being stored, because a setting excludes it. */
         void skipped();
 
-        /** A message is acknowledged and dropped, because it has expired while it waited for the local broker. */
+        /**
+         * Reports a message that is acknowledged and dropped, because it expired while it waited for the local broker.
+         */
         void expired(String topic);
 
-        /** A message waits for the local broker, which is unreachable. */
+        /** Reports that a message waits for the local broker, which is unreachable. */
         void waitsForBroker(String topic);
     }
 
@@ -82,13 +86,19 @@ public final class PublishQueue {
     /** Null until the local broker is unreachable for the first time. */
     private @Nullable BrokerBacklog backlog;
 
-    /** The last message for a bridge or queue that needs an acknowledgement; -1 if there was none. */
+    /**
+     * The sequence number of the last QoS 1 or 2 message that was dispatched to a bridge or queue; -1 if there was
+     * none.
+     */
     private long lastStoredSequence = -1;
 
     private long nextSequence;
     private long firstOfConnection;
 
-    /** The message at which the connection will close. Storing later ones would duplicate them at each reconnect. */
+    /**
+     * The sequence number of the refused message at which the connection will close. Later QoS 1 and 2 messages are not
+     * stored, because the client resends them after each reconnect, which would duplicate them.
+     */
     private long refusedSequence = Long.MAX_VALUE;
 
     private int batchesInFlight;
@@ -123,8 +133,9 @@ public final class PublishQueue {
     }
 
     /**
-     * The destinations to charge for the next message. Behind a message that is held up, they are those of that
-     * message. Otherwise the clients of a blocked destination could use up the memory of healthy ones.
+     * The destinations to which the {@link PublishBudget} charges the next message. If the message will have to wait
+     * behind a blocked one, it is charged to the destinations of the blocked message. Otherwise the clients of a
+     * blocked destination could use up the memory of healthy destinations.
      */
     public List<Destination> routeToCharge(String topic) {
         List<Destination> own = destinations(topic);
@@ -141,7 +152,8 @@ public final class PublishQueue {
     }
 
     /**
-     * Queues a message and owns its reservation. Call {@link #flush} after the last message of a read.
+     * Queues a message, and takes over the duty to release its reservation. Call {@link #flush} after the last message
+     * of a read.
      *
      * @param closesIfRefused whether the client can only learn of a refusal by a close, and then sends the message
      *     again
@@ -204,7 +216,10 @@ public final class PublishQueue {
         brokerRetry.include(this);
     }
 
-    /** Returns the requeued messages, the oldest first. They are routed again, as a bridge may take them by now. */
+    /**
+     * Moves the messages that wait for the local broker back to the front of the queue, and returns them, the oldest
+     * first. They are routed again, because a bridge or queue may match them by now.
+     */
     List<QueuedPublish> requeueBacklog() {
         List<QueuedPublish> requeued = backlog == null ? List.of() : backlog.takeAll();
         for (int i = requeued.size() - 1; i >= 0; i--) {
@@ -216,7 +231,11 @@ public final class PublishQueue {
         return requeued;
     }
 
-    /** An outage of the broker must not stop bridges and queues. Returns whether a message was refused for that. */
+    /**
+     * Refuses those messages for the unreachable local broker that hold up messages for bridges and queues, or their
+     * acknowledgements, or that use memory which is needed. An outage of the broker must not stop bridges and queues.
+     * Returns whether any message was refused.
+     */
     private boolean refuseBlockingBacklog() {
         if (backlog == null || backlog.isEmpty() || !isBrokerUnreachable()) {
             return false;
@@ -229,10 +248,14 @@ public final class PublishQueue {
                 entry -> refuse(entry, PublishRefusal.BROKER_UNREACHABLE));
     }
 
-    /** Without memory we stop reading, and cannot see whether a message for a bridge or queue follows. */
+    /**
+     * Whether a message that waits for the local broker must be refused to free its memory. When the memory runs out,
+     * reading pauses, and the listener cannot see whether a message for a bridge or queue follows.
+     */
     private boolean needsItsMemory(QueuedPublish entry) {
         if (!entry.willBeResent() || entry.sequence < firstOfConnection) {
-            // No client waits for its acknowledgement, so nothing would slow the next ones down.
+            // No client waits for this message's acknowledgement, so nothing keeps the client from sending more. Refuse
+            // it early, when half of the client's memory is used.
             return entry.memory.isShareHalfFull();
         }
         return (lastStoredSequence >= 0 && entry.memory.pausesItsClient())
@@ -240,8 +263,8 @@ public final class PublishQueue {
     }
 
     /**
-     * False while a replaced target has batches in flight. They may still fail, and later messages must not overtake
-     * their retransmissions.
+     * Whether messages may be dispatched. They may not while a target that has since been replaced has batches in
+     * flight. Those batches may still fail, and later messages must not overtake their retransmissions.
      */
     private boolean hasStableTargets() {
         if (batchesInFlight == 0) {
@@ -305,7 +328,10 @@ public final class PublishQueue {
         }
     }
 
-    /** The refusal of a message from an earlier connection closes nothing. */
+    /**
+     * Whether refusing this message closes the current connection. That is never so for a message from an earlier
+     * connection.
+     */
     private boolean closesIfRefused(QueuedPublish entry) {
         return entry.closesIfRefused && entry.sequence >= firstOfConnection;
     }
@@ -323,8 +349,9 @@ public final class PublishQueue {
     }
 
     /**
-     * Whether a message must wait. One with the barrier's topic and at least its size may follow it to the local
-     * broker, which decides by topic and size and so would reject both.
+     * Whether a message must wait for the outcome of the barrier. A message for the local broker need not wait if it
+     * has the barrier's topic and at least its size. The broker decides by topic and size, so if it rejects the
+     * barrier, it rejects this message too.
      */
     private boolean waitsForBarrier(QueuedPublish next, List<Destination> destinations) {
         return barrier != null
@@ -392,7 +419,8 @@ public final class PublishQueue {
 
     private void stored(
             Destination destination, List<QueuedPublish> batch, BitSet rejected, @Nullable Throwable failure) {
-        // If another destination has failed them all, the client was already asked to send them again.
+        // If all these messages have already failed at another destination, the client was already asked to resend
+        // them.
         boolean needsResend = failure != null && batch.stream().anyMatch(entry -> !entry.failed);
         for (int i = 0; i < batch.size(); i++) {
             QueuedPublish entry = batch.get(i);
@@ -403,7 +431,8 @@ public final class PublishQueue {
             }
             entry.destinationsLeft--;
             if (entry.failed) {
-                // Fail now, or a retransmission would count as a duplicate while another destination is still writing.
+                // Set the outcome now, although another destination may still be writing. While the outcome is pending,
+                // the client's retransmission would be taken for a duplicate, and would not be stored.
                 entry.publication.complete(Outcome.FAILED);
             }
             if (entry.destinationsLeft == 0) {
@@ -441,8 +470,9 @@ public final class PublishQueue {
     }
 
     /**
-     * Accepts a message that one destination stored, even if another rejected it. A rejection would make the client
-     * resend it, and fill the first destination with duplicates.
+     * Sets the outcome of a message after all its destinations have responded. The message is accepted if one
+     * destination stored it, even if another rejected it. A rejection would make the client resend it, and fill the
+     * first destination with duplicates.
      */
     private void completeStored(QueuedPublish entry, Destination last) {
         if (entry.failed) {
@@ -462,7 +492,10 @@ public final class PublishQueue {
         return MessageExpiry.hasPassed(entry.publish, loop.nanoTime() - entry.arrivedAtNanos);
     }
 
-    /** A broker also acknowledges a message that expires, and a refusal could make the client send it again. */
+    /**
+     * Drops an expired message, but acknowledges it as accepted, as a broker would. A refusal could make the client
+     * send it again.
+     */
     private void expire(QueuedPublish entry) {
         complete(entry, Outcome.ACCEPTED);
         owner.expired(entry.publish.topic());
@@ -494,8 +527,9 @@ public final class PublishQueue {
     }
 
     /**
-     * Drops the waiting messages that the client sends again. Those ahead of a QoS 0 message stay, or it would overtake
-     * them; {@link RepeatedPublishes} recognizes their repeats while they wait.
+     * Drops the waiting messages that the client will resend on its next connection. Messages that are queued ahead of
+     * a QoS 0 message are kept, because the QoS 0 message would otherwise overtake them. {@link RepeatedPublishes}
+     * recognizes their retransmissions while they wait.
      */
     public void connectionClosed() {
         long lastKept = waiting.stream()

@@ -10,13 +10,13 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
             "denied by the listener's ACL rules",
             "Allow the topic in listener.rules with publish = true, or change the client's topic");
 
-    /** The message is discarded, and no deny rule has asked for that. */
+    /** The message is discarded because no rule matches it. The operator may not have intended that. */
     public static final PublishRefusal NO_RULE = new PublishRefusal(
             Outcome.DENIED,
             DENIED.reason + ", because none in listener.rules allows it",
             DENIED.advice + ". If the loss is intended, add a deny rule");
 
-    /** The message is discarded, as a deny rule demands. */
+    /** The message is discarded because a deny rule matches it. */
     public static final PublishRefusal DENY_RULE = new PublishRefusal(
             Outcome.DENIED, DENIED.reason, "A deny rule matches it; no action is needed if that is intended");
 
@@ -43,7 +43,7 @@ public record PublishRefusal(Outcome outcome, String reason, String advice) {
         return outcome == Outcome.DENIED ? DENIED.reason : reason;
     }
 
-    /** Whether the operator's rules ask for it, so that it needs no attention. */
+    /** Whether an explicit deny rule caused the refusal, so that it needs no attention. */
     public boolean isIntended() {
         return equals(DENY_RULE) || equals(LOCKED_OUT);
     }

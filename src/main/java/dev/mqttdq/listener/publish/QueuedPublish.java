@@ -26,7 +26,10 @@ final class QueuedPublish {
         this.closesIfRefused = closesIfRefused;
     }
 
-    /** Neither a will nor a QoS 0 message has a packet ID. */
+    /**
+     * Whether the client resends this message if it gets no acknowledgement. That is not so for a will or a QoS 0
+     * message, which have no packet ID.
+     */
     boolean willBeResent() {
         return publish.packetId() != 0;
     }

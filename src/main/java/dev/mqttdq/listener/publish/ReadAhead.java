@@ -8,18 +8,25 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a worker acknowledge its jobs while its own publishes wait. Its PUBACKs are behind them in the socket, and may
- * be what makes room in the full queue. So the connection reads on into a bounded buffer while it has messages in
- * flight. Confined to the listener's thread.
+ * Lets a consumer acknowledge its messages while its own publishes are paused by backpressure. Its PUBACKs are behind
+ * the paused PUBLISH in the socket, and they may be what makes room in the full queue. So while messages to the
+ * consumer are in flight, the connection keeps reading into a bounded buffer, in which the framer looks for PUBACKs.
+ * Confined to the listener's thread.
  */
 public final class ReadAhead {
 
-    /** An ordinary wait for the disk ends sooner, and needs no buffer. */
+    /**
+     * Reading ahead begins only after a pause of this length. An ordinary wait for the disk ends sooner, and needs no
+     * buffer.
+     */
     private static final Duration DELAY = Duration.ofMillis(250);
 
     private static final int MAX_BYTES = 4 << 20;
 
-    /** Beyond this, the worker gets no jobs that would only add to the buffer. */
+    /**
+     * With more than this buffered, the consumer receives messages only from the {@link #awaitedQueues}. Other messages
+     * would only make it publish more into the buffer.
+     */
     private static final int THROTTLE_BYTES = 64 << 10;
 
     /** The deliveries to the same connection. */
@@ -39,7 +46,10 @@ public final class ReadAhead {
     private final PublishBudget budget;
     private final TaskLoop loop;
 
-    /** The queues that the waiting PUBLISH is for. Their messages must keep flowing, to make room. */
+    /**
+     * The queues to which the paused PUBLISH goes. Their messages are still delivered to this client, because consuming
+     * them makes room for that PUBLISH.
+     */
     private List<String> awaitedQueues = List.of();
 
     private @Nullable Future<?> timer;
@@ -54,7 +64,7 @@ public final class ReadAhead {
         this.loop = loop;
     }
 
-    /** Reading has paused in front of a PUBLISH for these destinations. */
+    /** Called when reading has paused in front of a PUBLISH for these destinations. */
     public void paused(List<Destination> route) {
         awaitedQueues = route.stream()
                 .filter(one -> one.kind() == Destination.Kind.QUEUE)
@@ -65,7 +75,7 @@ public final class ReadAhead {
         }
     }
 
-    /** A PUBLISH was read, so an earlier pause does not count towards the delay. */
+    /** Called when a PUBLISH has been read, so that an earlier pause does not count towards the delay. */
     public void progressed() {
         if (timer != null && !active) {
             stop();
@@ -79,7 +89,8 @@ public final class ReadAhead {
         }
         active |= deliveries.hasInflight();
         if (!active) {
-            // Thousands of devices that only publish may be waiting, and need no timers.
+            // Wait for a delivery instead of polling: thousands of devices that only publish may be paused at once, and
+            // should not each run a timer.
             timer = null;
             awaitsDelivery = true;
             deliveries.whenInflight(() -> loop.execute(this::delivered));
@@ -98,7 +109,10 @@ public final class ReadAhead {
         awaitsDelivery = false;
     }
 
-    /** Accounts for the buffer, and returns whether the connection may read more. */
+    /**
+     * Charges the buffered bytes to the budget, throttles deliveries if the buffer is large, and returns whether the
+     * connection may read more.
+     */
     public boolean isAllowed() {
         if (!active) {
             return false;

@@ -19,18 +19,26 @@ public final class RepeatedPublishes {
 
     private final int capacity;
 
-    /** Both by packet ID, oldest first. */
+    /** The QoS 2 messages that await their PUBREL. This map and {@link #unstored} are by packet ID, oldest first. */
     private final Map<Integer, Original> unreleased = new LinkedHashMap<>(2);
 
     private final Map<Integer, Original> unstored = new LinkedHashMap<>(2);
     private int connection;
 
-    /** @param capacity beyond it the oldest are forgotten, which can only cause a duplicate */
+    /**
+     * Creates the record for one session.
+     *
+     * @param capacity the maximum number of messages in each map. Beyond it the oldest are forgotten, which at worst
+     *     causes a duplicate.
+     */
     public RepeatedPublishes(int capacity) {
         this.capacity = capacity;
     }
 
-    /** Null unless this packet repeats a message that is being stored, or with QoS 2 is stored. */
+    /**
+     * Returns the outcome of the earlier message that this packet repeats; null if the packet is a new message. The
+     * earlier message must still be waiting for storage or, with QoS 2, for its PUBREL.
+     */
     public @Nullable Publication original(InboundPublish publish) {
         Original known = publish.qos() == Qos.EXACTLY_ONCE ? unreleased.get(publish.packetId()) : null;
         boolean mayRepeat;
@@ -44,7 +52,7 @@ public final class RepeatedPublishes {
         return known != null && mayRepeat && known.checksum == publish.checksum() ? known.publication : null;
     }
 
-    /** Takes a QoS 1 or 2 message that is no repeat. */
+    /** Records a QoS 1 or 2 message that is not a repeat. */
     public void add(InboundPublish publish, Publication publication) {
         Map<Integer, Original> originals = publish.qos() == Qos.EXACTLY_ONCE ? unreleased : unstored;
         remember(originals, publish.packetId(), new Original(publish.checksum(), connection, publication));
@@ -70,7 +78,11 @@ public final class RepeatedPublishes {
         unreleased.remove(packetId);
     }
 
-    /** A message that waits for storage outlasts the MQTT session, and so do its repeats. */
+    /**
+     * Called when a connection begins, or when the session ends. If the session is not resumed, the QoS 2 state is
+     * cleared. Messages that still wait for storage outlast the session, so they are kept in order to recognize their
+     * repeats.
+     */
     public void connected(boolean resumed) {
         connection++;
         if (!resumed) {

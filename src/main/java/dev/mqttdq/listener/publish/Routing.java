@@ -32,7 +32,10 @@ public interface Routing {
     /** False if the destination is known to accept this message. */
     boolean mayReject(Destination destination, Supplier<InboundPublish> publish);
 
-    /** The destinations that are being drained, unless another instance takes their messages from this one. */
+    /**
+     * The destinations that are being drained, except for those whose messages this instance can forward to another
+     * instance.
+     */
     List<Destination> draining();
 
     /** False in standby, and during a drain that leaves nothing to publish to or consume. */
@@ -43,10 +46,13 @@ public interface Routing {
     /** The user properties in which queues expect the identity of a publisher. */
     Publisher identityProperties();
 
-    /** Connects the listener with the status and the drain of its destinations. Any thread may call. */
+    /**
+     * The object through which the listener reports to the status of bridges and queues, and learns of their drains.
+     * Thread-safe.
+     */
     ListenerSources sources();
 
-    /** Shows in the status whether clients can connect. Any thread may call. */
+    /** Reports to the status whether clients can connect. Thread-safe. */
     void reportPort(boolean open, @Nullable String problem);
 
     /** Closes its connections to the local broker and to peers. */

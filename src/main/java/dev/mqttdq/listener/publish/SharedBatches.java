@@ -43,8 +43,8 @@ public final class SharedBatches {
     }
 
     /**
-     * Schedules a flush. The queue looks up its targets during the flush, which leaves a target little time to stop
-     * before it gets the batch.
+     * Schedules a flush of this queue after the current iteration of the event loop. The queue looks up its targets
+     * only during that flush, so a target is unlikely to stop between the lookup and the arrival of the batch.
      */
     public void flushAfterThisIteration(PublishQueue queue) {
         if (due.isEmpty()) {
@@ -87,7 +87,10 @@ public final class SharedBatches {
         collected.clear();
     }
 
-    /** An exception must neither leave the clients waiting nor keep other targets from their batches. */
+    /**
+     * Stores a batch, and turns an exception into a failed future. If it were thrown, the clients would wait for ever,
+     * and the other targets would not get their batches.
+     */
     private static CompletableFuture<BitSet> write(PublishTarget target, List<InboundPublish> publishes) {
         try {
             return target.store(publishes);

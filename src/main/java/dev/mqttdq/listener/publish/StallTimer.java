@@ -18,7 +18,12 @@ public final class StallTimer {
     private long sinceNanos;
     private @Nullable Future<?> timer;
 
-    /** @param onStall gets the topic, once for each period without progress */
+    /**
+     * Creates a timer that is not running yet.
+     *
+     * @param onStall receives the topic of the waiting message, once for each {@code limit} that passes without
+     *     progress
+     */
     public StallTimer(TaskLoop loop, Duration limit, BooleanSupplier stillWaits, Consumer<String> onStall) {
         this.loop = loop;
         this.limit = limit;
@@ -26,7 +31,7 @@ public final class StallTimer {
         this.onStall = onStall;
     }
 
-    /** Does nothing while an earlier message waits. */
+    /** Starts timing the wait of a message with this topic. Does nothing while an earlier message waits. */
     public void waitsFor(String waitingTopic) {
         if (topic == null) {
             topic = waitingTopic;
@@ -41,7 +46,9 @@ public final class StallTimer {
         topic = null;
     }
 
-    /** Keeps a finished client from staying in memory. */
+    /**
+     * Cancels the timer if no message waits, so that the scheduled task does not keep a disconnected client in memory.
+     */
     public void cancelIfIdle() {
         if (topic == null && timer != null) {
             timer.cancel(false);

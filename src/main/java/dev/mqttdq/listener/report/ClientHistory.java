@@ -29,7 +29,10 @@ public final class ClientHistory {
 
     private static final int MAX_NAME_LENGTH = 64;
 
-    /** A connection takes about 150 bytes in each of two tables, and a refusal about 500. */
+    /**
+     * A table may have one entry for each this many bytes of heap. A connection takes about 150 bytes in each of two
+     * tables, and a refusal about 500.
+     */
     private static final int HEAP_BYTES_PER_CONNECTION = 16 << 10;
 
     private static final int HEAP_BYTES_PER_REFUSAL = 512 << 10;
@@ -88,7 +91,7 @@ public final class ClientHistory {
         return !name.isEmpty() && name.length() <= MAX_NAME_LENGTH;
     }
 
-    /** @param name a user name or a client ID */
+    /** The history of the client with this user name or client ID. */
     public synchronized ClientActivity of(String name, boolean hasAccount) {
         return byUser.find(name, hasAccount).plus(byClientId.find(name, hasAccount));
     }
@@ -104,7 +107,8 @@ public final class ClientHistory {
         }
 
         void add(String name, long loginMillis, long disconnectMillis) {
-            // A connection that was taken over closes after the login of its successor.
+            // When a client takes over its own session, the old connection closes after the new one has logged in. That
+            // close must not replace the entry of the new connection.
             Connection known = connections.get(name);
             if (disconnectMillis == 0 || known == null || known.loginMillis <= loginMillis) {
                 put(connections, name, new Connection(loginMillis, disconnectMillis), HEAP_BYTES_PER_CONNECTION);

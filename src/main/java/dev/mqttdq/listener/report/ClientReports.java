@@ -48,7 +48,11 @@ public final class ClientReports {
 
     private static final Logger log = LoggerFactory.getLogger(ClientReports.class);
 
-    /** Beyond these, clients share the log lines of their user, and users those of their kind. */
+    /**
+     * The number of clients whose refusals are rate-limited separately in the log. Beyond the limit for one user, that
+     * user's further clients share a rate limit. Beyond the total, all further clients with the same kind of refusal
+     * share one.
+     */
     private static final int MAX_OWN_WARNINGS = 32;
 
     private static final int MAX_OWN_WARNINGS_PER_USER = 8;
@@ -79,7 +83,7 @@ public final class ClientReports {
     private final Map<String, ListenerView.RefusedLogin> recentLogins = new LinkedHashMap<>();
     private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
-    /** By kind, or by message format. */
+    /** The rate limits of the other log lines, by kind of warning or by format string. */
     private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
 
     public ClientReports(ClientProblems problems, MeterRegistry meters, LongSupplier nanoTime) {
@@ -140,7 +144,8 @@ public final class ClientReports {
             Refusal refusal,
             String reason,
             Instant at) {
-        // An alert takes this counter for a sign of wrong credentials.
+        // Do not count refusals during a shutdown, a drain or standby, because an alert rule takes this counter as a
+        // sign of wrong credentials.
         if (refusal != Refusal.SHUTTING_DOWN && refusal != Refusal.DRAINING_OR_IN_STANDBY) {
             refusedLogins.increment();
         }
@@ -148,7 +153,7 @@ public final class ClientReports {
         warnFormatted("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
     }
 
-    /** A connected client has lost its authentication. */
+    /** Reports a connected client that is disconnected because its certificate was revoked. */
     public void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
         listRefusedLogin(client.username(), client.clientId(), from, reason, at);
         warnFormatted("disconnected %s: %s", client, reason);
@@ -241,7 +246,12 @@ public final class ClientReports {
                 .sum();
     }
 
-    /** @param closes whether the refusal closes the connection, so that the client is likely to repeat it for ever */
+    /**
+     * Counts, logs and lists a refused message, and shows it in the status unless a deny rule intends it.
+     *
+     * @param closes whether the refusal closes the connection, so that the client is likely to resend the message for
+     *     ever
+     */
     public ListenerView.LastRefusal refusedPublish(
             ClientName name, String topic, List<Destination> route, PublishRefusal refusal, boolean closes) {
         String client = name.toString();
@@ -253,7 +263,8 @@ public final class ClientReports {
         log(warningOf(new Origin(outcome, refusal.isIntended(), user, client)), event + ". " + refusal.advice());
         if (!refusal.isIntended()) {
             unintended.increment();
-            // A destination that is not available has a status of its own.
+            // FAILED means that the destination is unavailable. Its own status already shows that, so this warning does
+            // not degrade the status.
             boolean degraded = outcome != Outcome.FAILED;
             problems.add(
                     client,
@@ -291,7 +302,10 @@ public final class ClientReports {
                 .toList();
     }
 
-    /** One client's refusals must not suppress the log lines of another. */
+    /**
+     * Returns the rate limit for logging a refusal. As far as the limits allow, each client has its own, so that one
+     * client's refusals do not suppress the log lines of another.
+     */
     private synchronized RepeatedWarning warningOf(Origin origin) {
         RepeatedWarning own = refusalWarnings.get(origin);
         if (own != null) {
@@ -311,8 +325,10 @@ public final class ClientReports {
     }
 
     /**
-     * @param queues those that the topic means; without any, the client may depend on a broker to keep publishing
-     * @param intended whether a deny rule locks the client out, so that the status does not show the refusal
+     * Counts, logs and lists a refused subscription.
+     *
+     * @param queues the queues that the topic refers to, whose status shows the refusal; empty if it refers to none
+     * @param intended whether a deny rule names the client's user, in which case the status does not show the refusal
      */
     public ListenerView.LastRefusal refusedSubscription(
             ClientName name, String topic, List<String> queues, String reason, String advice, boolean intended) {
@@ -336,19 +352,26 @@ public final class ClientReports {
         return "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic) + ": ";
     }
 
-    /** Ends the report of an earlier refusal of this subscription. */
+    /** Removes the status warning about an earlier refusal of this subscription. */
     public void grantedSubscription(String client, String topic) {
         problems.remove(client, refusalOf(client, topic));
     }
 
-    /** The subscription is granted, because its queue may still be created or changed. */
+    /**
+     * Reports a subscription that receives nothing. It was granted nevertheless, because its queue may still be created
+     * or changed.
+     */
     public void silentSubscription(String client, String topic, String cause, String advice) {
         String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
                 + " receives nothing: " + cause;
         warnAndShow(client, WarningKind.SUBSCRIPTION_SILENT, event, advice);
     }
 
-    /** @param group null if the whole queue has no consumer */
+    /**
+     * Reports a client that has no subscription while messages wait for it.
+     *
+     * @param group the group in which the messages wait; null if the whole queue has no consumer
+     */
     public void missingSubscription(String client, String queue, @Nullable String group) {
         String forGroup = group == null ? "" : "for " + Printable.of(group) + " ";
         String event = "client " + Printable.of(client)
@@ -356,7 +379,8 @@ public final class ClientReports {
                 + forGroup + "in queue " + Printable.of(queue);
         String advice = "Restart that client, and make it subscribe at each connect";
         warn(WarningKind.SUBSCRIPTION_MISSING.label(), event + ". " + advice);
-        // With the queue as its flow, the entry does not replace the client's entry for another queue.
+        // Problems are kept per client and list of flows. Naming the queue keeps this entry from replacing the client's
+        // entry for another queue.
         problems.add(
                 client,
                 WarningKind.SUBSCRIPTION_MISSING.with(event, advice),
@@ -364,7 +388,7 @@ public final class ClientReports {
                 nanoTime.getAsLong());
     }
 
-    /** A plain filter was granted, and a change of the queues or the rules has left it without a queue. */
+    /** Reports a plain filter that was granted, but has no queue any more after a change of the queues or the rules. */
     public void unservedSubscription(String client, String topic, String cause, String advice) {
         String event = "the subscription of " + Printable.of(client) + " to " + Printable.of(topic)
                 + " no longer has a queue: " + cause;

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The latest refusals of each client, bounded so that neither a client nor a user displaces those of others.
- * Thread-safe.
+ * The latest refusals of each client. The list is bounded in such a way that one client or user with many refusals does
+ * not displace the entries of others. Thread-safe.
  */
 public final class RecentRefusals {
 

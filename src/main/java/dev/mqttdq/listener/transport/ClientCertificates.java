@@ -18,14 +18,17 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Checks a client certificate at each login, after the TLS handshake has verified it. A resumed session skips that
+ * Checks a client certificate at each login, after the TLS handshake has verified it. A resumed TLS session skips that
  * verification, so the certificate may have expired or been revoked since. Thread-safe.
  */
 public final class ClientCertificates {
 
     private volatile RevocationLists revocations = RevocationLists.NONE;
 
-    /** Returns whether the lists have changed. The connected clients must then be checked again. */
+    /**
+     * Sets the revocation lists, and returns whether they have changed. If so, the connected clients must be checked
+     * again.
+     */
     public boolean use(RevocationLists current) {
         boolean changed = !current.equals(revocations);
         revocations = current;
@@ -87,7 +90,8 @@ public final class ClientCertificates {
     }
 
     /**
-     * The common name, which is the user name of a verified certificate; the whole subject if there is not just one.
+     * The certificate's common name, which becomes the client's user name. Returns the whole subject if the certificate
+     * does not have exactly one common name.
      */
     public static String nameOf(X509Certificate certificate) {
         return commonName(certificate)

@@ -13,7 +13,10 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
-/** Describes a client's transport errors in fixed words. The libraries' messages quote its bytes, even its password. */
+/**
+ * Describes a client's transport errors with fixed texts. The messages of the libraries' exceptions are not used,
+ * because they quote the client's bytes, which may include its password.
+ */
 public final class ClientErrors {
 
     private static final Pattern ALERT = Pattern.compile("(?:\\(\\w+\\) )?Received fatal alert: (\\w+)");

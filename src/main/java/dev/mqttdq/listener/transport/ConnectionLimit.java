@@ -15,14 +15,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionLimit {
 
-    /** The fixed limit of releases before 0.10.0, which no heap size lowers. */
+    /**
+     * The default limit is never lower than this, however small the heap is. It was the fixed limit before release
+     * 0.10.0.
+     */
     private static final int MIN_DEFAULT = 12_000;
 
-    /** Three to four times the size of an idle connection, which leaves room for messages and offline sessions. */
+    /**
+     * The default limit allows one connection for each this many bytes of heap. That is three to four times the size of
+     * an idle connection, which leaves room for messages and offline sessions.
+     */
     private static final int HEAP_PER_CONNECTION = 24 << 10;
 
     private static final int HEAP_PER_TLS_CONNECTION = 48 << 10;
-    /** Several times the buffers of a handshake, so that unauthenticated clients cannot fill the heap. */
+    /**
+     * One TLS handshake is allowed for each this many bytes of heap. That is several times the size of its buffers, so
+     * that unauthenticated clients cannot fill the heap.
+     */
     private static final int HEAP_PER_HANDSHAKE = 128 << 10;
 
     private static final int MIN_HANDSHAKES = 1_000;
@@ -31,8 +40,10 @@ public final class ConnectionLimit {
     private static final Duration VISIBLE = Duration.ofMinutes(5);
 
     /**
-     * @param descriptors the file descriptors for connections and relays together
-     * @param relays this instance's relays to peers
+     * The resources from which the limit is derived.
+     *
+     * @param descriptors the number of file descriptors for client connections and relays together
+     * @param relays the number of connections that this instance has open to peers on behalf of its consumers
      */
     public record Resources(long heapBytes, LongSupplier descriptors, IntSupplier relays) {
 
@@ -57,7 +68,10 @@ public final class ConnectionLimit {
         return (int) Math.min(configured(), descriptors());
     }
 
-    /** The limit for state that needs no socket. Sleeping devices can have far more sessions than connections. */
+    /**
+     * The limit for sessions and other state per client that needs no socket. File descriptors do not lower it, because
+     * a fleet of sleeping devices has far more sessions than connections.
+     */
     public int sessions() {
         return Math.max(configured(), byHeap());
     }
@@ -67,7 +81,10 @@ public final class ConnectionLimit {
         return (int) Math.max(MIN_HANDSHAKES, Math.min(MAX_HANDSHAKES, resources.heapBytes / HEAP_PER_HANDSHAKE));
     }
 
-    /** The memory for incomplete packets. A small heap admits more connections than its share would serve. */
+    /**
+     * The memory limit for incomplete packets, which is normally a quarter of the heap. A small heap gets up to half,
+     * because it still admits {@link #MIN_DEFAULT} connections, each of which may hold one such packet.
+     */
     public long incompleteBytes(int packetBytes) {
         return Math.max(resources.heapBytes / 4, Math.min((long) MIN_DEFAULT * packetBytes, resources.heapBytes / 2));
     }
@@ -87,7 +104,10 @@ public final class ConnectionLimit {
         return Math.max(0, resources.descriptors.getAsLong() - resources.relays.getAsInt());
     }
 
-    /** Anonymous clients leave a share for users, if there are any. */
+    /**
+     * The limit for anonymous connections. If clients can also authenticate, a part of the connection limit is reserved
+     * for them.
+     */
     public int anonymous() {
         Listener listener = settings.get();
         int all = connections();
@@ -97,17 +117,22 @@ public final class ConnectionLimit {
         return all;
     }
 
-    /** Records a refusal at {@link #connections}, and returns its description. */
+    /**
+     * Records that a connection was refused at the {@link #connections} limit, and returns a description for the log.
+     */
     public String refused() {
         return record("connections at its limit of " + connections());
     }
 
-    /** The same at the {@link #anonymous} share. */
+    /** Records that a client was refused at the {@link #anonymous} limit, and returns a description for the log. */
     public String refusedAnonymous() {
         return record("anonymous clients at their limit of " + anonymous() + " connections");
     }
 
-    /** Records a close at {@link #incompleteBytes}, and returns its description. */
+    /**
+     * Records that a connection was closed at the {@link #incompleteBytes} limit, and returns a description for the
+     * log.
+     */
     public String evicted() {
         return show("closed connections whose incomplete packets did not fit into memory. Raise the heap size (-Xmx)");
     }
@@ -131,7 +156,9 @@ public final class ConnectionLimit {
         return "Raise the heap size (-Xmx), or set listener.max_connections";
     }
 
-    /** The last refusal, for five minutes or until the setting is changed. */
+    /**
+     * The status warning about the last refusal. It lasts five minutes, or until {@code max_connections} is changed.
+     */
     public Optional<String> warning() {
         return Optional.ofNullable(lastRefusal)
                 .filter(refusal -> nanoTime.getAsLong() - refusal.atNanos < VISIBLE.toNanos())

@@ -10,12 +10,16 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Holds a connection's first bytes until it may start its TLS handshake. A silent connection therefore gets no permit,
- * and a client that gives up while it waits has cost no handshake. Confined to the connection's event loop.
+ * Holds a connection's first bytes until it gets a permit to start its TLS handshake. The permit is requested only when
+ * the first bytes arrive, so a silent connection uses none, and a client that gives up while it waits has cost no
+ * handshake. Confined to the connection's event loop.
  */
 public final class DeferredTls extends ByteToMessageDecoder {
 
-    /** This exceeds a usual ClientHello. Up to here, reading continues so that a close is noticed. */
+    /**
+     * Reading continues until this many bytes are held, so that a close by the client is noticed. A usual ClientHello
+     * is smaller.
+     */
     private static final int MAX_HELD_BYTES = 4096;
 
     private final Supplier<SSLEngine> engines;
@@ -46,12 +50,12 @@ public final class DeferredTls extends ByteToMessageDecoder {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        // The inherited method would request more input, whatever the limit.
+        // Do nothing. The inherited method would request more input even after MAX_HELD_BYTES is reached.
     }
 
     private void start(ChannelHandlerContext ctx) {
         SslHandler tls = new SslHandler(engines.get(), handshakes);
-        // The login deadline covers the handshake.
+        // Disable Netty's handshake timeout, because the login timeout already covers the handshake.
         tls.setHandshakeTimeoutMillis(0);
         ctx.channel().config().setAutoRead(true);
         ctx.pipeline().replace(this, null, tls);

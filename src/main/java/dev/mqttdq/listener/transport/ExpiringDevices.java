@@ -20,7 +20,10 @@ public final class ExpiringDevices {
 
     private static final int MAX_NAMED = 5;
 
-    /** Otherwise a device that connects for each reading would be missed, or logged again each time. */
+    /**
+     * How long a device is remembered after it disconnects. Otherwise a device that connects briefly for each reading
+     * would be missed, or its warning would be logged again at each connect.
+     */
     private static final Duration RETENTION = Duration.ofHours(1);
 
     private final InstantSource clock;
@@ -67,7 +70,7 @@ public final class ExpiringDevices {
         device.disconnectedAt = clock.instant();
     }
 
-    /** The earliest first. */
+    /** The warnings about certificates that expire soon, the earliest expiry first. */
     public synchronized List<String> warnings() {
         Instant now = clock.instant();
         devices.values().removeIf(device -> device.isForgotten(now));
@@ -86,7 +89,7 @@ public final class ExpiringDevices {
                                     expiry.notAfter()));
         }
         if (near.size() > MAX_NAMED) {
-            // A count would change with each login, and each new text is logged.
+            // Do not state their number. It would change with each login, and each new warning text is logged.
             warnings.add("listener: the certificates of further devices expire soon");
         }
         return warnings;

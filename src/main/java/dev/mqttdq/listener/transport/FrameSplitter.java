@@ -29,7 +29,10 @@ public final class FrameSplitter extends ByteToMessageDecoder {
     private int mask;
     private long remainingBytes;
 
-    /** Belongs after the WebSocket protocol handler, whose handshake adds the decoder. */
+    /**
+     * A handler that inserts the splitter in front of Netty's frame decoder. Add it after the WebSocket protocol
+     * handler, which adds that decoder only during the handshake.
+     */
     public static ChannelHandler installer() {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -66,7 +69,7 @@ public final class FrameSplitter extends ByteToMessageDecoder {
             fragment.writeByte(MASKED | LENGTH_OF_2_BYTES).writeShort(bytes);
         }
         out.add(fragment.writeInt(mask).writeBytes(in, bytes));
-        // Opcode 0 marks a continuation.
+        // Clear the opcode for the remaining fragments, because opcode 0 marks a continuation frame.
         firstByte &= FIN;
     }
 

@@ -14,7 +14,7 @@ public final class IncompletePackets {
     private final long maxBytes;
     private final Consumer<Channel> onEviction;
 
-    /** Oldest first. */
+    /** The buffer size of each connection with an incomplete packet, the oldest packet first. */
     private final Map<Channel, Integer> buffers = new LinkedHashMap<>();
 
     private long bytes;

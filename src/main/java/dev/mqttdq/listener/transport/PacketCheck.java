@@ -17,10 +17,16 @@ import java.util.Set;
  */
 public final class PacketCheck {
 
-    /** Decoded, a user property takes up to 40 times its size. */
+    /**
+     * The number of user properties in a packet is limited, because a decoded property takes up to 40 times its encoded
+     * size on the heap.
+     */
     static final int MAX_USER_PROPERTIES = 10_000;
 
-    /** No budget covers a CONNECT while it waits for its password check. */
+    /**
+     * The limit for a CONNECT is lower, because no memory budget covers that packet while it waits for its password
+     * check.
+     */
     private static final int MAX_CONNECT_USER_PROPERTIES = 128;
 
     private static final int MQTT_5 = 5;
@@ -118,7 +124,8 @@ public final class PacketCheck {
             return;
         }
         if (level == 0) {
-            // MQTT 3.1 has fewer rules, but an invalid topic could not be forwarded.
+            // The client uses MQTT 3.1, which has fewer rules. Check only the topic, because a message with an invalid
+            // one could not be forwarded.
             if (kind == MqttMessageType.PUBLISH) {
                 topic(text(in));
             }
@@ -151,12 +158,13 @@ public final class PacketCheck {
 
     private void connect(int fixed, ByteBuf in) throws Refused {
         ByteBuf name = bytes(in);
-        // A bridge of mosquitto sets the top bit by default (try_private), which the codec does not know.
+        // A mosquitto bridge sets the top bit of the protocol version by default (try_private). Netty's codec does not
+        // know that convention, so clear the bit in the packet.
         int version = in.readUnsignedByte() & 0x7f;
         in.setByte(in.readerIndex() - 1, version);
         boolean known = name.toString(StandardCharsets.UTF_8).equals("MQTT") && (version == 4 || version == MQTT_5);
         if (!known) {
-            // The codec rejects unknown versions, and MQTT 3.1 has fewer rules.
+            // Check nothing more: the codec rejects unknown versions, and MQTT 3.1 has fewer rules.
             return;
         }
         level = version;

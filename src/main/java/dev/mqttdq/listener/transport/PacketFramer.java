@@ -30,12 +30,12 @@ public final class PacketFramer extends ByteToMessageDecoder {
         int maxPacketBytes();
 
         /**
-         * Reserves memory for the first bytes of a PUBLISH, and is called again as a large one grows. After false,
-         * nothing is read until {@link PacketFramer#resume}.
+         * Reserves memory for the first bytes of a PUBLISH, and is called again as a large one grows. If it returns
+         * false, reading pauses until {@link PacketFramer#resume}.
          */
         boolean reserve(PublishHeader publish, int bytes);
 
-        /** Whether to read on during a pause, to find PUBACKs. Only they are passed on. */
+        /** Whether to keep reading during a pause, in order to find PUBACKs. No other packet is passed on then. */
         default boolean readsAhead() {
             return false;
         }
@@ -52,12 +52,18 @@ public final class PacketFramer extends ByteToMessageDecoder {
     /** The PUBLISH that is being read, or that was refused. */
     private @Nullable PublishHeader publish;
 
-    /** Collects a large PUBLISH on the heap, where its memory is reserved. */
+    /**
+     * The chunks of a large PUBLISH that is being read. They are on the heap, because that is the memory which the gate
+     * reserves.
+     */
     private @Nullable Deque<ByteBuf> large;
 
     private int largeHeaderBytes;
     private long largeBytesRead;
-    /** The length of the unread packets whose PUBACKs have been passed on already. */
+    /**
+     * How many of the unread bytes have already been searched for PUBACKs during a pause. The PUBACKs among them have
+     * been passed on, and are skipped when reading continues.
+     */
     private long scannedBytes;
 
     /** Whether input was consumed since the last read completed. */
@@ -90,7 +96,10 @@ public final class PacketFramer extends ByteToMessageDecoder {
         };
     }
 
-    /** Passes nothing on until {@link #open}. Reading pauses only at the next byte, so that a close is noticed. */
+    /**
+     * Passes nothing on until {@link #open}. The socket is still read until another byte arrives, so that a close by
+     * the client is noticed.
+     */
     public void hold() {
         held = true;
     }
@@ -101,7 +110,7 @@ public final class PacketFramer extends ByteToMessageDecoder {
         resume();
     }
 
-    /** Reads and ignores the rest, so that closing does not reset the connection. */
+    /** Reads and ignores all further input. Closing a socket with unread input would reset the connection. */
     public void discard() {
         discarding = true;
         large = null;
@@ -121,12 +130,17 @@ public final class PacketFramer extends ByteToMessageDecoder {
         return large != null;
     }
 
-    /** The bytes of all large packets so far, which shows the progress of an incomplete one. */
+    /**
+     * The total number of bytes read of large packets. Comparing two values shows whether an incomplete packet makes
+     * progress.
+     */
     public long largeBytesRead() {
         return largeBytesRead;
     }
 
-    /** Continues in a later task, because the caller may be handling a packet. */
+    /**
+     * Ends a pause. Reading continues in a later task of the event loop, because the caller may be handling a packet.
+     */
     public void resume() {
         ChannelHandlerContext ctx = context;
         if (paused && ctx != null) {
@@ -166,7 +180,10 @@ public final class PacketFramer extends ByteToMessageDecoder {
         return actualReadableBytes();
     }
 
-    /** Passes on the PUBACKs behind the waiting PUBLISH. An invalid packet is refused when its turn comes. */
+    /**
+     * Passes on the PUBACKs behind the waiting PUBLISH. The search stops at an invalid one, which is refused later,
+     * when normal reading reaches it.
+     */
     private void passAcknowledgements(ChannelHandlerContext ctx, ByteBuf in) {
         if (large != null && publish != null) {
             scannedBytes = Math.max(scannedBytes, publish.packetBytes() - (long) large.size() * CHUNK_BYTES);
@@ -236,7 +253,8 @@ public final class PacketFramer extends ByteToMessageDecoder {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
         super.channelReadComplete(ctx);
-        // A paused client waits for us, and is not to blame for its buffer.
+        // A paused connection is not counted as having an incomplete packet. Its buffer is full because we stopped
+        // reading, so it must not be evicted for that.
         boolean awaitsRest = !paused && actualReadableBytes() > 0;
         if (progressed || !awaitsRest) {
             incomplete.remove(ctx.channel());
@@ -257,8 +275,8 @@ public final class PacketFramer extends ByteToMessageDecoder {
     }
 
     /**
-     * Lets the codec refuse an invalid or oversized first packet. It has the same size limit before authentication, and
-     * finds the protocol version for the refusal.
+     * Passes all input to the codec, so that the codec refuses an invalid or oversized first packet. Before
+     * authentication the codec has the same size limit, and it finds the protocol version that the refusal needs.
      */
     private void leaveToCodec(ByteBuf in, List<Object> out) {
         leftToCodec = true;
@@ -307,7 +325,10 @@ public final class PacketFramer extends ByteToMessageDecoder {
         }
     }
 
-    /** Returns false while the topic is incomplete or there is no memory. */
+    /**
+     * Reads the header of a PUBLISH, and reserves memory if the packet is small. Returns false while the topic is
+     * incomplete or there is no memory.
+     */
     private boolean admit(ChannelHandlerContext ctx, ByteBuf in, Gate publishes, int headerBytes, int length)
             throws PacketCheck.Refused {
         int size = headerBytes + length;

@@ -57,7 +57,7 @@ public final class PendingConnections {
         return entry != null;
     }
 
-    /** The time since a present connection was added. */
+    /** The time since a connection was added. The connection must be in this collection. */
     public Duration age(Channel channel) {
         return Duration.ofNanos(
                 channel.eventLoop().ticker().nanoTime() - Objects.requireNonNull(channels.get(channel)).sinceNanos);

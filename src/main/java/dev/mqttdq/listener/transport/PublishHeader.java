@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the first bytes of a PUBLISH tell about its destination and its cost. Nothing in it is validated yet.
+ * What the first bytes of a PUBLISH tell about its topic and the memory that it needs. Nothing in it is validated yet.
  *
  * @param decodingBytes the most that the decoded message can take on the heap beyond its packet
  */
@@ -14,14 +14,15 @@ public record PublishHeader(String topic, boolean qos0, int packetBytes, int dec
 
     private static final int MIN_PROPERTY_BYTES = 5;
 
-    /** A record, two strings and their arrays. */
+    /** The heap that one decoded user property takes: a record, two strings and their arrays. */
     private static final int DECODED_PROPERTY_BYTES = 128;
 
     /**
-     * Returns null if more bytes are needed.
+     * Reads the header without consuming any bytes. Returns null if more bytes are needed.
      *
      * @param body the bytes that have arrived, after the fixed header
-     * @param last whether no more will be buffered; a missing field then counts as its worst case
+     * @param last whether the caller will buffer no more bytes before it needs the header; a field that has not arrived
+     *     is then assumed to have its largest size
      */
     static @Nullable PublishHeader peek(int firstByte, ByteBuf body, int packetBytes, boolean mqtt5, boolean last) {
         boolean qos0 = (firstByte & 0b110) == 0;
@@ -36,7 +37,8 @@ public record PublishHeader(String topic, boolean qos0, int packetBytes, int dec
                 : body.toString(Short.BYTES, Math.min(topicBytes, available - Short.BYTES), StandardCharsets.UTF_8);
         int propertyBytes = mqtt5 ? Math.min(packetBytes, propertyLength(body, propertiesAt)) : 0;
         int properties = Math.min(propertyBytes / MIN_PROPERTY_BYTES, PacketCheck.MAX_USER_PROPERTIES);
-        // A string can take two bytes for each byte of UTF-8.
+        // Count the topic and the properties a second time, because a Java string can take two bytes for each byte of
+        // UTF-8.
         return new PublishHeader(
                 topic, qos0, packetBytes, topicBytes + propertyBytes + properties * DECODED_PROPERTY_BYTES);
     }

@@ -78,7 +78,9 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             List<String> warnings) {}
 
     /**
-     * @param inUse those of the engines that these will replace
+     * Loads the certificates and the revocation lists.
+     *
+     * @param inUse the revocation lists of the {@code TlsEngines} that this object will replace
      * @throws IOException with a message for the operator, if a file or the bundle is unusable
      */
     public TlsEngines(ListenerSsl settings, SslBundles bundles, RevocationLists inUse) throws IOException {
@@ -86,7 +88,8 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         this.bundles = bundles;
         NativeCrypto.OF_PROCESS.install();
         loaded = load(read());
-        // No quiet period: a key that does not match yet is rejected, and the next poll tries again.
+        // Apply a change without waiting for the files to stop changing. If the key does not match the new certificate
+        // yet, the pair is rejected, and the next poll tries again.
         files = new WatchedFiles<>(loaded.input, 0);
         revocations = loadRevocations(inUse);
     }
@@ -112,7 +115,7 @@ public final class TlsEngines implements Supplier<SSLEngine> {
             problems.add(KEY + ": " + e.getMessage()
                     + "; the previous certificates stay in use until the next start, so replace the files");
         }
-        // An unusable certificate must not delay a revocation.
+        // Load the revocation lists separately, so that an unusable certificate does not delay a revocation.
         try {
             RevocationLists renewed = loadRevocations(revocations);
             if (!renewed.equals(revocations)) {
@@ -120,7 +123,8 @@ public final class TlsEngines implements Supplier<SSLEngine> {
                 log.info("Listener: loaded the changed revocation lists");
             }
         } catch (IOException e) {
-            // A restart with a damaged file would leave the TLS ports closed.
+            // Unless a restart is the remedy, advise replacing the file: after a restart with a damaged file, the TLS
+            // ports would stay closed.
             String advice = e.getCause() instanceof RestartRequiredException ? "" : ", so replace the file";
             problems.add(KEY + ": " + e.getMessage() + "; the previous revocations stay in use until the next start"
                     + advice);
@@ -167,7 +171,10 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         }
     }
 
-    /** The path may come from a variable, whose value is never shown. */
+    /**
+     * Describes an unusable file without its path. The path may come from an environment variable, whose value is never
+     * shown.
+     */
     private static IOException unreadable(String key, Path file, Exception cause) {
         return new IOException(
                 "cannot use ssl." + key + ": " + CredentialFiles.cause(cause).replace(file.toString(), "the file"),
@@ -255,7 +262,8 @@ public final class TlsEngines implements Supplier<SSLEngine> {
         Loaded current = loaded;
         SSLEngine engine = current.context.createSSLEngine();
         engine.setUseClientMode(false);
-        // The login enforces the certificate, because cluster peers and probes authenticate without one.
+        // Request a client certificate, but do not require it in the handshake. The login requires it later, except
+        // from cluster peers and probes, which authenticate without one.
         engine.setWantClientAuth(settings.requiresClientCertificate());
         String[] protocols = current.identity.getOptions().getEnabledProtocols();
         if (protocols != null) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * Detects a client whose socket has accepted no bytes for a whole timeout. A writer-idle event alone does not show
- * that: the write may have begun a moment ago, or be large and progress slowly. Belongs to the channel's thread.
+ * that: the write may have begun a moment ago, or be large and progress slowly. Confined to the channel's thread.
  */
 public final class WriteTimeout {
 
@@ -17,7 +17,11 @@ public final class WriteTimeout {
     private Position position = Position.NONE;
     private int checksWithoutProgress;
 
-    /** @param buffer the identity hash of the oldest unsent buffer; with TLS, one packet has many */
+    /**
+     * How far the socket has got with the unsent data.
+     *
+     * @param buffer the identity hash of the oldest unsent buffer; with TLS, one packet has many buffers
+     */
     private record Position(int buffer, long sentBytes) {
         static final Position NONE = new Position(0, -1);
     }
@@ -31,11 +35,12 @@ public final class WriteTimeout {
         return timeout.dividedBy(CHECKS_PER_TIMEOUT);
     }
 
-    /** Call it for each writer-idle event. */
+    /** Returns whether the timeout has passed without progress. Call it for each writer-idle event. */
     public boolean hasExpired(IdleStateEvent event) {
         Position before = position;
         position = currentPosition();
-        // The first event follows a completed write, whose pooled buffer may be in use again.
+        // The first idle event follows a completed write, so it counts as progress. The position cannot show that,
+        // because the pooled buffer of the completed write may have been reused for the next one.
         if (event.isFirst() || position.equals(Position.NONE) || !position.equals(before)) {
             checksWithoutProgress = 0;
             return false;
