@@ -32,7 +32,10 @@ final class DeadLetterTransfer {
     private final Set<ManagedQueue> inFlight = new HashSet<>();
     private final Map<DeadLetters, Progress> progress = new WeakHashMap<>();
 
-    /** A new target is offered all letters again. */
+    /**
+     * How far the transfer to a target queue has got. If the target changes, the transfer starts over, so that the new
+     * target is also offered the letters that the old one rejected.
+     */
     private record Progress(String target, TransferCursor cursor) {}
 
     DeadLetterTransfer(Instances instances, Executor managerThread, LongSupplier nanoTime) {
@@ -41,7 +44,7 @@ final class DeadLetterTransfer {
         failures = new RepeatedWarning(nanoTime);
     }
 
-    /** Whether the queue's {@code dead_letter_queue} has another owner. */
+    /** Whether another instance owns the queue's {@code dead_letter_queue}, so that dead letters must be sent there. */
     boolean isForwarded(ManagedQueue queue) {
         String name = queue.definition().settings().deadLetterQueue();
         return name != null && instances.ownerOf(name) == Owner.ANOTHER;

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A disk cluster has no message queues: each instance would store a share that only its own consumers can receive. An
- * instance still runs the queues that it holds, so that their messages can be consumed or exported. Thread-safe.
+ * Refuses new message queues in a cluster that uses the disk engine, and warns about existing ones. In such a cluster,
+ * each instance would store a part of the messages, which only its own consumers could receive. An instance still runs
+ * the queues that it already holds, so that their messages can be consumed or exported. Thread-safe.
  */
 final class DiskClusterQueues implements RuntimeWarnings {
 
@@ -33,7 +34,7 @@ final class DiskClusterQueues implements RuntimeWarnings {
         return configuration.cluster().enabled() && !configuration.engine().isKafka();
     }
 
-    /** One for each queue that an edit would add to a disk cluster. */
+    /** Returns a problem for each queue that the candidate configuration would add to a disk cluster. */
     static List<Problem> refusals(Configuration candidate, QueueRegistry registry) {
         if (!isDiskCluster(candidate)) {
             return List.of();

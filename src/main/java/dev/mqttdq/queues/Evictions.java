@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the messages that a queue's limits remove, at a bounded rate, and remembers their latest groups. Thread-safe.
+ * Logs the messages that a queue's limits remove, at a bounded rate, and remembers the groups that lost messages most
+ * recently. Thread-safe.
  */
 final class Evictions implements QueueCounters.EvictionObserver {
 
@@ -29,7 +30,11 @@ final class Evictions implements QueueCounters.EvictionObserver {
     private final LongSupplier nanoTime;
     private final Map<DropReason, Recent> byReason = new EnumMap<>(DropReason.class);
 
-    /** @param groups when each last lost a message, the latest last */
+    /**
+     * The recent evictions for one reason.
+     *
+     * @param groups the time at which each group last lost a message, the most recent last
+     */
     private record Recent(RepeatedWarning warning, Map<String, Long> groups) {}
 
     Evictions(Supplier<String> queue, Predicate<DropReason> deadLettered, LongSupplier nanoTime) {
@@ -78,7 +83,10 @@ final class Evictions implements QueueCounters.EvictionObserver {
         return recent;
     }
 
-    /** A suffix for a sentence about the drops; empty if they had no groups. */
+    /**
+     * A suffix for a warning, which names the groups that lost messages most recently; empty if the messages had no
+     * group.
+     */
     synchronized String latestGroups(DropReason reason) {
         Recent recent = byReason.get(reason);
         if (recent == null || recent.groups().isEmpty()) {

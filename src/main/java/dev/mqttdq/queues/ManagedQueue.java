@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A defined queue, running or not. Its counters survive rebuilds, and its subscriptions wait for it meanwhile. It does
- * not start before its registry entry is durable, because its messages could not be found after a restart.
+ * not start before its registry entry is durable, because without that entry its messages could not be found after a
+ * restart.
  */
 final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
@@ -51,7 +52,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     private final StoredPause pause;
     private final StoredCounters storedCounters;
 
-    /** What is reported while the queue does not run. */
+    /** The store's last known statistics, which are reported while the queue is not running. */
     private volatile PartitionSnapshot lastStored = PartitionSnapshot.empty(null, false);
 
     private volatile long lastDeadLetters;
@@ -145,7 +146,10 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         return running == null ? null : running.deadLetters();
     }
 
-    /** Whether this instance reports it. Every instance reports a queue that has no owner. */
+    /**
+     * Whether this instance reports the queue in its API. It does unless another instance owns the queue, so every
+     * instance reports a queue that has no owner.
+     */
     boolean isHere() {
         return context.instances().ownerOf(name()) != Instances.Owner.ANOTHER;
     }
@@ -215,8 +219,10 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     }
 
     /**
-     * @param evictionHandler dead-letters the messages that limits evict; null while opening, which suspends those
-     *     limits
+     * The store's settings for the current definition.
+     *
+     * @param evictionHandler dead-letters the messages that limits evict. It is null while the store is opening; if
+     *     evicted messages must be dead-lettered, the limits are suspended until there is a handler.
      */
     PartitionSettings partitionSettings(@Nullable BiConsumer<StoredMessage, DropReason> evictionHandler) {
         MessageQueueSettings settings = definition.settings();
@@ -279,7 +285,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
         return "queue " + name();
     }
 
-    /** Thread-safe. */
+    /** The queue's current statistics and status. Thread-safe. */
     QueueView view() {
         MessageQueue running = running();
         PartitionSnapshot stored = running == null ? lastStored : running.stored();
@@ -335,7 +341,7 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
     }
 
     private boolean isDeadLetterQueue() {
-        // Few queues lack a source, so few need the search.
+        // The search of all queues is expensive, but runs only for the few queues that have no source.
         return !definition.settings().hasSource()
                 && context.registry().all().stream()
                         .flatMap(other -> Stream.ofNullable(other.settings().deadLetterQueue()))

@@ -61,9 +61,12 @@ import org.slf4j.LoggerFactory;
  */
 final class MessageQueue implements RunningUnit, QueueOperations {
 
-    /** Limits one queue's messages between the socket and storage. */
+    /** The maximum size of one queue's messages that are received and not stored yet. */
     private static final long MAX_PENDING_BYTES = 4L << 20;
-    /** Buffers dead letters for a queue at another instance, even if this queue keeps none itself. */
+    /**
+     * The minimum space for dead letters that wait to be sent to a {@code dead_letter_queue} at another instance. It
+     * applies even if this queue is set to keep no dead letters of its own.
+     */
     private static final long FORWARDING_BYTES = 64L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(MessageQueue.class);
@@ -80,7 +83,10 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     private final DeadLetters deadLetters;
     private final RepeatedWarning deadLettered;
     private final DispatchCheckpoint sent;
-    /** Each queue has its own session, so that a queue with a full disk blocks no other. */
+    /**
+     * The flow from the source. Each queue has its own broker session, so that a queue with a full disk blocks no
+     * other.
+     */
     private volatile InboundFlow inbound;
 
     private volatile @Nullable CompletableFuture<PartitionQueue> deadLetterStore;
@@ -99,7 +105,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         loop = context.network().nextIoThread().loopOfQueue(managed.name(), "dispatch", context.nanoTime());
         runtime = new ClientRuntime(loop, context.network(), context.clock(), managed.lease());
         enqueued = new EnqueueCounter(managed.name(), managed.counters, (message, latency) -> {}, context.nanoTime());
-        // Keeps message IDs unique across restarts.
+        // The start time in the prefix keeps message IDs unique across restarts.
         String run = Long.toString(runtime.messageClock().millis(), Character.MAX_RADIX);
         String idPrefix = managed.definition().id() + "-" + run + "-";
         intake = new QueueIntake(settings, managed.commonSettings().publisher(), store, enqueued, idPrefix);
@@ -137,7 +143,8 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     @Override
     public void start() {
         pause(managed.storedPause().get() != null);
-        // The settings may have changed while the store was opening, and it has no eviction handler yet.
+        // Apply the settings again. They may have changed while the store was opening, and the store has no eviction
+        // handler yet.
         reconfigure();
         inbound.start();
     }
@@ -159,7 +166,10 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         });
     }
 
-    /** Attaches the subscriptions to its name, and to each former name that no other queue has taken. */
+    /**
+     * Attaches the client subscriptions that use this queue's name, or one of its former names that no other queue has
+     * taken.
+     */
     void serveNames() {
         Set<String> names = new HashSet<>(context.registry().servedFormerNames(managed.definition()));
         names.add(managed.name());
@@ -179,13 +189,14 @@ final class MessageQueue implements RunningUnit, QueueOperations {
             return;
         }
         this.paused = paused;
-        // An open poll would still dispatch the oldest messages, and a limit would drop newer ones in their place.
+        // Hold the store at once. Otherwise a pending poll would still hand out the oldest messages, which limits
+        // cannot drop, and a limit would drop newer messages instead.
         if (paused) {
             store.holdFrom(0);
         }
         withDispatcher(target -> {
             if (paused) {
-                // A resume that was still queued may have released the store since.
+                // Hold the store again: an earlier resume may have run on this loop since the call above.
                 store.holdFrom(0);
                 target.pause(() -> {});
             } else {
@@ -224,7 +235,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     public int cancel(List<Found> messages) {
         Set<Long> offsets = offsets(messages);
         int dispatched = onLoop(() -> dispatcher.cancel(offsets));
-        // The dispatcher may have returned some to the store before.
+        // Delete from the store too, which has the messages that the dispatcher does not hold or has already returned.
         return dispatched + StoredMessages.answer(store.delete(List.copyOf(offsets)));
     }
 
@@ -305,7 +316,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return inbound.adapter().state();
     }
 
-    /** Completes when the local broker first grants the subscription. */
+    /** Completes when the source first grants the subscription. */
     CompletableFuture<Void> subscribed() {
         return inbound.adapter().subscribed();
     }
@@ -316,7 +327,10 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return stored().messages() + (writer == null ? 0 : writer.buffered());
     }
 
-    /** Null unless its dead letters cannot be stored, which holds up their messages. */
+    /**
+     * Why the queue's dead letters cannot be stored; null if they can. Meanwhile, the messages that are to become dead
+     * letters stay in the queue.
+     */
     @Nullable
     String deadLetterProblem() {
         CompletableFuture<PartitionQueue> opening = deadLetterStore;
@@ -385,10 +399,11 @@ final class MessageQueue implements RunningUnit, QueueOperations {
     }
 
     /**
-     * Enqueues another queue's dead letter as a new message. Yields false if it has no key or no room here, or if it
-     * was evicted and this queue forwards its own evictions, which could form a cycle.
+     * Enqueues another queue's dead letter as a new message. The result is false if the message has no key here, or if
+     * this queue is full. It is also false if the message was evicted and this queue passes its own evictions on to a
+     * {@code dead_letter_queue}, because the message could then circulate between queues.
      *
-     * @param queueId see {@link DeadLetter#forwardedKey}
+     * @param queueId the ID of the queue that the letter comes from; see {@link DeadLetter#forwardedKey}
      */
     CompletableFuture<Boolean> enqueue(DeadLetter letter, String queueId) {
         MessageQueueSettings settings = managed.definition().settings();
@@ -428,7 +443,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return resend(deadLetters.messages(), found);
     }
 
-    /** Enqueues them with a new arrival time and without a key, so that none replaces a newer message. */
+    /** Enqueues dead letters with a new arrival time and without a key, so that none replaces a newer message. */
     @Override
     public int resend(StoredMessages from, List<Found> found) {
         return DeadLetters.resend(from, found, (letter, listener) -> {
@@ -442,7 +457,7 @@ final class MessageQueue implements RunningUnit, QueueOperations {
         return store;
     }
 
-    /** Stores it without a key. A last-value queue needs {@link #valuesFor} instead. */
+    /** Stores an imported message without a key. For a last-value queue, use {@link #valuesFor} instead. */
     @Override
     public void appendImported(ApplicationMessage message, AppendListener listener) {
         store.append(message, listener);

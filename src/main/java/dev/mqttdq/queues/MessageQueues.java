@@ -21,7 +21,7 @@ public interface MessageQueues {
 
     Optional<QueueView> find(String name);
 
-    /** The settings of the queue that has this name, or had it last, wherever it runs. */
+    /** The settings of the queue that has this name, or had it before a rename, on whichever instance it runs. */
     Optional<MessageQueueSettings> settingsOf(String name);
 
     /** The former names of a queue under which it still serves subscriptions, the latest first. */

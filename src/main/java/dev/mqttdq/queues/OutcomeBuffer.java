@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Keeps a queue's outcomes on disk while they cannot go straight into its {@code outcome_queue}, and forwards them in
- * order, at least once. Its log is opened with the first such outcome. Confined to the queue's loop, except where
- * noted.
+ * Keeps a queue's <i>outcomes</i>, the records of how its messages were settled, on disk while they cannot go straight
+ * into its {@code outcome_queue}. It forwards them in order, at least once. Its log is opened when the first outcome
+ * must be buffered. Confined to the queue's loop, except where noted.
  */
 final class OutcomeBuffer {
 
@@ -30,7 +30,10 @@ final class OutcomeBuffer {
     private static final int BATCH_MESSAGES = 500;
     private static final long BATCH_BYTES = 512 << 10;
 
-    /** With the back-off, this takes longer than the start of another queue usually does. */
+    /**
+     * A forwarding problem is reported after this many failures in a row. With the back-off between them, they take
+     * longer than the target queue usually needs to start, so a normal start raises no warning.
+     */
     private static final int REPORTED_FAILURES = 7;
 
     private final ManagedQueue managed;
@@ -57,7 +60,7 @@ final class OutcomeBuffer {
         this.target = target;
     }
 
-    /** Thread-safe. */
+    /** Opens the buffer's log, unless it is open or opening already. Thread-safe. */
     synchronized CompletableFuture<PartitionQueue> open() {
         if (closed) {
             return CompletableFuture.failedFuture(
@@ -74,7 +77,10 @@ final class OutcomeBuffer {
         return opening;
     }
 
-    /** Thread-safe. At least 1 while the log cannot be read. */
+    /**
+     * The number of buffered outcomes. It is at least 1 while the log is opening or cannot be read, because the log may
+     * then hold outcomes. Thread-safe.
+     */
     long size() {
         CompletableFuture<PartitionQueue> opening = log;
         if (opening == null) {
@@ -122,7 +128,7 @@ final class OutcomeBuffer {
                         loop::execute);
     }
 
-    /** Blocks, so the loop must not call it. */
+    /** Closes the log. This blocks, so it must not be called on the queue's loop. */
     void close(Waiter waiter) {
         synchronized (this) {
             closed = true;

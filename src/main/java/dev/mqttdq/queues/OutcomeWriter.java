@@ -25,16 +25,19 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Stores an outcome for each message that leaves a queue, before the store makes its settlement durable. It writes to
- * the {@code outcome_queue} if that runs here, and otherwise to an {@link OutcomeBuffer}. If the storage fails, it
- * skips and counts outcomes, so that consumers can still free the disk. Confined to the queue's loop, except where
- * noted.
+ * Stores an <i>outcome</i>, a record of how the message was settled, for each message that leaves a queue. The outcome
+ * is stored before the store makes the settlement durable. It writes to the {@code outcome_queue} if that runs here,
+ * and otherwise to an {@link OutcomeBuffer}. If the storage fails, it skips and counts outcomes, so that consumers can
+ * still free the disk. Confined to the queue's loop, except where noted.
  */
 final class OutcomeWriter {
 
     private static final Logger log = LoggerFactory.getLogger(OutcomeWriter.class);
 
-    /** A write to a full disk waits instead of failing, so only the state of its store shows the fault. */
+    /**
+     * How often the state of the target store is checked during a write. A write to a full disk waits instead of
+     * failing, so only that state shows the fault.
+     */
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     private final ManagedQueue managed;
@@ -162,7 +165,7 @@ final class OutcomeWriter {
                         : failure("its owner does not respond, or cannot store them"));
     }
 
-    /** Follows a renaming. */
+    /** The current name of the {@code outcome_queue}, also if that queue has been renamed; null if none is set. */
     private @Nullable String targetName() {
         String name = managed.definition().settings().outcomeQueue();
         if (name == null) {
@@ -179,7 +182,10 @@ final class OutcomeWriter {
         return null;
     }
 
-    /** A reload or a renaming can combine queues in a way that no check has seen. */
+    /**
+     * Why the {@code outcome_queue} setting is invalid now; empty if it is valid. It is checked again here, because a
+     * reload or a rename can combine queues in a way that no earlier validation has seen.
+     */
     private Optional<String> mistake() {
         return Optional.ofNullable(OutcomeRules.conflicts(managed.definition().settings(), context::settingsOf)
                 .get(OutcomeRules.KEY));
@@ -209,7 +215,10 @@ final class OutcomeWriter {
         return "outcomes wait on disk for queue " + targetName() + ": " + cause + "; create or check that queue";
     }
 
-    /** Writes the last outcomes, and closes the store and the buffer. Blocks, so the loop must not call it. */
+    /**
+     * Writes the last outcomes, and closes the store and the buffer. This blocks, so it must not be called on the
+     * queue's loop.
+     */
     void closeWithStore() {
         Waiter waiter = context.network().platform().waiter();
         waiter.awaitAll(List.of(store.flushDepartures()), MessageQueue.ACK_GRACE);

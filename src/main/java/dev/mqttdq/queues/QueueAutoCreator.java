@@ -31,7 +31,10 @@ final class QueueAutoCreator {
     private final RepeatedWarning failures;
     private final Map<String, CompletableFuture<Void>> pending = new ConcurrentHashMap<>();
 
-    /** Queues that were created, but whose source has not confirmed them. Their existence justifies no SUBACK. */
+    /**
+     * The queues that were created, but whose own subscription at their source is not confirmed yet. They could still
+     * miss messages, so a client's SUBACK must wait although they exist.
+     */
     private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
 
     QueueAutoCreator(
@@ -44,8 +47,9 @@ final class QueueAutoCreator {
     }
 
     /**
-     * Completes when the queue receives messages, or is not to be created. Fails with a {@link QueueRefusedException},
-     * whose message is meant for the client.
+     * Auto-creates the queue that a subscription names. The result completes when the queue receives messages, or at
+     * once if no queue is to be created. It fails with a {@link QueueRefusedException}, whose message is meant for the
+     * client.
      */
     CompletableFuture<?> createIfMissing(QueueTopic topic) {
         String name = topic.name();
@@ -105,7 +109,7 @@ final class QueueAutoCreator {
         result.completeExceptionally(refusal);
     }
 
-    /** Yields whether the queue receives messages. */
+    /** Makes one attempt to create the queue. The result is whether the queue now receives messages from its source. */
     private CompletableFuture<Boolean> create(MessageQueueSettings settings) {
         return switch (context.instances().ownerOf(settings.name())) {
             case THIS -> createHere(settings);
@@ -140,7 +144,10 @@ final class QueueAutoCreator {
                 .orElseGet(() -> CompletableFuture.completedFuture(false));
     }
 
-    /** The text of any other failure may contain paths and addresses, so only the log gets it. */
+    /**
+     * Converts a failure into a refusal that the client may see. The text of an unexpected failure may contain paths
+     * and addresses, so it is only logged.
+     */
     private QueueRefusedException refusal(String name, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? Objects.requireNonNull(failure.getCause()) : failure;
         if (cause instanceof QueueRefusedException refusal) {

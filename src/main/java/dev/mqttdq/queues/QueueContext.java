@@ -23,7 +23,7 @@ record QueueContext(
         InstantSource clock,
         Network network) {
 
-    /** The settings of the queue that serves a name. */
+    /** The settings of the queue that has this name, or had it before a rename. */
     Optional<MessageQueueSettings> settingsOf(String name) {
         return registry.serving(name).map(QueueDefinition::settings);
     }

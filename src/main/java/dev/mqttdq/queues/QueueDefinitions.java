@@ -50,7 +50,12 @@ final class QueueDefinitions {
         registry.all().forEach(this::apply);
     }
 
-    /** Follows the changes that other instances made to a shared registry. */
+    /**
+     * Applies the changes that other instances made to a shared registry. Returns false if the registry could not be
+     * synchronized.
+     *
+     * @param agreed whether all instances have the same queue configuration
+     */
     boolean synchronize(boolean agreed) {
         boolean current = registry.synchronize(agreed);
         registry.all().forEach(this::apply);
@@ -115,7 +120,7 @@ final class QueueDefinitions {
         }
     }
 
-    /** A refusal concerns only its own request. */
+    /** Adds one requested queue to the batch. If it is refused, only its own request fails. */
     private void admit(Creation creation, QueueRegistry.Additions additions) {
         if (creation.result().isDone()) {
             return;
@@ -134,7 +139,7 @@ final class QueueDefinitions {
 
     void rename(String name, String to) {
         registry.atomically(() -> apply(registry.rename(name, to)));
-        // Another queue may have lost a former name.
+        // Apply all definitions, because the rename may have removed a former name from another queue.
         registry.all().forEach(this::apply);
         queues.reconcile();
     }
@@ -142,7 +147,8 @@ final class QueueDefinitions {
     void update(MessageQueueSettings settings) {
         requireValid(settings);
         registry.atomically(() -> apply(registry.update(settings)));
-        // A new dead_letter_queue may have another owner, which starts periodic forwarding.
+        // A new dead_letter_queue may belong to another instance. Reconciling starts the periodic forwarding of dead
+        // letters to it.
         queues.reconcile();
     }
 
@@ -162,7 +168,7 @@ final class QueueDefinitions {
 
     void delete(ManagedQueue queue) {
         if (queue.isOpening()) {
-            // Opening can take minutes and cannot be interrupted.
+            // Refuse instead of waiting, because opening can take minutes and cannot be interrupted.
             throw new QueueRefusedException(
                     QueueRefusedException.Kind.NOT_READY, "Not ready: the queue is still opening");
         }

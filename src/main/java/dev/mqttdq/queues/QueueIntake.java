@@ -33,10 +33,15 @@ final class QueueIntake {
     private final AtomicLong ids = new AtomicLong();
     private volatile KeyRule rule;
 
-    /** The number of appends of each key that a search of the store cannot find yet. */
+    /**
+     * For each key, the number of appends that are still in progress, and that a search of the store therefore cannot
+     * find yet.
+     */
     private final Map<String, Integer> unwritten = new ConcurrentHashMap<>();
 
-    /** Its lock orders all appends with a key. */
+    /**
+     * The open comparisons, which are told of each append with a key. The lock of this list orders all such appends.
+     */
     private final List<Comparison> comparisons = new ArrayList<>();
 
     private record KeyRule(@Nullable KeyExpression expression, Publisher publisher) {}
@@ -87,7 +92,10 @@ final class QueueIntake {
         }
     }
 
-    /** Reads the whole queue, and blocks meanwhile. */
+    /**
+     * Starts comparing these messages with the queued values of their keys. Reads the whole queue, and blocks
+     * meanwhile.
+     */
     QueuedValues compare(List<ApplicationMessage> messages) {
         Comparison comparison = new Comparison(messages);
         synchronized (comparisons) {
@@ -140,7 +148,9 @@ final class QueueIntake {
         private static final int READ_MESSAGES = 1_000;
         private static final long READ_BYTES = 1 << 20;
 
-        /** A key expression may yield another key each time, so it is evaluated once. */
+        /**
+         * The key of each message. It is computed only once, because a key expression may yield another key each time.
+         */
         private final IdentityHashMap<ApplicationMessage, String> keys = new IdentityHashMap<>();
 
         private final Map<String, Long> newestArrivals = new ConcurrentHashMap<>();
@@ -217,7 +227,7 @@ final class QueueIntake {
         }
     }
 
-    /** Null unless it is a last-value queue. */
+    /** The message's key; null unless this is a last-value queue. */
     private @Nullable String keyOf(ApplicationMessage message) throws KeyEvaluationException {
         KeyRule now = rule;
         if (now.expression() == null) {

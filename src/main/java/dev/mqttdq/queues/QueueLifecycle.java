@@ -16,7 +16,7 @@ interface QueueLifecycle {
     /** Starts, stops and cleans up queues until they match the registry. */
     void reconcile();
 
-    /** Like {@link #reconcile}, if the only change is that these queues were registered. */
+    /** Starts queues that were just registered. Use it instead of {@link #reconcile} if nothing else has changed. */
     void startCreated(List<QueueDefinition> created);
 
     /** Stops a queue and cancels its drain. Its messages are kept. */

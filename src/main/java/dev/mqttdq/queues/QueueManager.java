@@ -159,7 +159,10 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         all().values().forEach(queue -> queue.compress(now.queues().compress()));
     }
 
-    /** A source changes with the configuration, with the API or, on shared storage, through a peer. */
+    /**
+     * Reconnects each queue whose source settings have changed. Such a change can come from the configuration, from the
+     * API or, on shared storage, from a peer.
+     */
     private void renewChangedSessions() {
         Configuration now = followed();
         inParallel(
@@ -193,7 +196,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
     @Override
     protected boolean tidy() {
         renewChangedSessions();
-        // Deleting or renaming a queue can free the former name of another.
+        // Deleting or renaming one queue can free a former name of another queue, which then serves that name again.
         registry.all().stream()
                 .filter(queue -> queue.settings().renamedFrom() != null)
                 .flatMap(queue -> Stream.ofNullable(context.subscriptions().running(queue.name())))
@@ -240,7 +243,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException cause ? cause : e;
         } finally {
-            // A request that has failed with "not ready" must not join a later batch.
+            // If the call failed before the request was processed, cancel the request, so that a later batch does not
+            // create the queue after all.
             created.cancel(false);
         }
         return awaitSubscribed(settings.name());
@@ -256,7 +260,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         ManagedQueue queue = queue(name);
         CompletableFuture<?> subscribed = queue.subscribed();
         context.network().platform().waiter().awaitCompletion(subscribed);
-        // An instance that does not know the queue would acknowledge publishes without storing them in it.
+        // With the listener as the source, all instances must confirm the queue. One that does not know it would
+        // acknowledge publishes without storing them in it.
         if (followed().isListener(queue.definition().settings().sourceName())
                 && Boolean.FALSE.equals(subscribed.getNow(null))) {
             throw notReady(
@@ -403,7 +408,10 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         return knownQueues(MessageQueueSettings::expectsConsumers);
     }
 
-    /** Includes the declared queues, because a shared registry may still be loading. */
+    /**
+     * The matching queues that this instance knows. While a shared registry is still loading, they include the queues
+     * that the configuration declares.
+     */
     private List<MessageQueueSettings> knownQueues(Predicate<MessageQueueSettings> wanted) {
         Map<String, MessageQueueSettings> byName = new TreeMap<>();
         Stream.of(

@@ -24,7 +24,7 @@ public interface QueueOperations extends QueueContents {
     /** The number of consumers that read a group, including those of the whole queue. */
     int consumersOf(String group);
 
-    /** Describes those of the queued messages that have been delivered. */
+    /** The delivery state of those of these messages that have been delivered at least once. */
     List<DeliveryView> deliveries(List<Found> messages);
 
     /** Moves dead letters from its {@code dead_letter_queue} to the end of its backlog, and returns their number. */
@@ -33,9 +33,14 @@ public interface QueueOperations extends QueueContents {
     /** Deletes messages even if they are in flight or being retried, and returns their number. */
     int cancel(List<Found> messages);
 
-    /** Stores a message durably and returns its ID, or fails if the queue is full or finds no key. */
+    /**
+     * Stores a message durably and returns its ID, or fails if the queue is full or its key expression yields no key.
+     */
     Place send(ApplicationMessage message);
 
-    /** Looks up the keys of these messages. Only for a last-value queue, all of which it reads. */
+    /**
+     * Looks up the queued values for the keys of these messages. Call it only for a last-value queue. It reads the
+     * whole queue.
+     */
     QueuedValues valuesFor(List<ApplicationMessage> messages);
 }

@@ -22,15 +22,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Names each loss and stall of a queue. A loss is shown for some minutes after it was noticed. Thread-safe. */
+/**
+ * Derives a queue's status findings, such as lost messages and stalled consumers. A loss is shown for some minutes
+ * after it was noticed. Thread-safe.
+ */
 final class QueueStatus {
 
-    /** Retention is intended, but the messages were never consumed. */
+    /**
+     * The drop reasons that are reported as losses. They include the retention limit: although the operator configured
+     * it, it removes messages that were never consumed.
+     */
     private static final List<DropReason> REPORTED = Stream.of(DropReason.values())
             .filter(reason -> !reason.isIntended() || reason == DropReason.TOO_OLD)
             .toList();
 
-    /** Only the reasons that have occurred, because there may be thousands of queues. */
+    /**
+     * A detector for each drop reason. It is created only when that reason occurs, to save memory with thousands of
+     * queues.
+     */
     private final Map<DropReason, LossDetector> drops = new ConcurrentHashMap<>();
 
     private final QueueCounters counters;
@@ -57,7 +66,12 @@ final class QueueStatus {
             @Nullable Pause pause,
             boolean isDeadLetterQueue) {}
 
-    /** @param problem the first loss, and then the most serious other finding; null if there are only notices */
+    /**
+     * The status of a queue.
+     *
+     * @param problem the messages of the first loss and of the most serious other finding, joined; null if there are
+     *     only notices
+     */
     record Result(List<QueueFinding> findings, @Nullable String problem) {}
 
     QueueStatus(
@@ -117,7 +131,10 @@ final class QueueStatus {
         return found;
     }
 
-    /** A refusal concerns one client, while the source works for all others. */
+    /**
+     * The source's state without the warnings about refused clients. A refusal concerns one client, while the source
+     * works for all others, so it is reported as a separate finding.
+     */
     private static IngressState withoutRefusals(IngressState session) {
         return new IngressState(
                 session.connected(),
@@ -129,11 +146,12 @@ final class QueueStatus {
                         .toList());
     }
 
-    /** Whether such a message becomes a dead letter that is stored. */
+    /** Whether a message that is dropped for this reason is kept as a dead letter. */
     private boolean isKept(DropReason reason, Facts queue) {
         MessageQueueSettings settings = queue.settings();
         DeadLetters own = queue.deadLetters();
-        // Without room of its own, the queue discards what no dead_letter_queue accepts.
+        // With dead_letter_bytes = 0, the queue discards each letter that no dead_letter_queue accepts. That has
+        // happened if it has received a letter and holds none.
         boolean stored = settings.deadLetterBytes() > 0 || own == null || own.last() == null || own.count() > 0;
         return stored && (reason.makesDeadLetter() || deadLettered.test(reason));
     }
@@ -163,7 +181,7 @@ final class QueueStatus {
                 };
     }
 
-    /** The most serious first. */
+    /** The findings other than losses, the most serious first. */
     private List<QueueFinding> conditions(Facts queue, long nowNanos) {
         List<QueueFinding> found = new ArrayList<>();
         add(found, Kind.NOT_RUNNING, queue.notRunning());

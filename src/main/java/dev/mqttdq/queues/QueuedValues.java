@@ -4,8 +4,9 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.AppendListener;
 
 /**
- * Compares old messages with the values that a last-value queue holds for their keys, so that none of them replaces or
- * follows a newer one. Until it is closed, it also notices the values that arrive. Belongs to one request.
+ * Compares older messages, such as imported ones, with the values that a last-value queue holds for their keys, so that
+ * none of them replaces or follows a newer value. Until it is closed, it also takes newly arriving values into account.
+ * An instance belongs to one request.
  */
 public interface QueuedValues extends AutoCloseable {
 

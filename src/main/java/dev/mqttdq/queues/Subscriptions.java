@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing.
- * It has a {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
+ * Matches client subscriptions with running queues by name. A subscription waits if its queue is missing. Each
+ * subscription also has a {@link Relay} to each peer that may hold messages for it. Thread-safe and non-blocking.
  */
 final class Subscriptions {
 
@@ -81,7 +81,10 @@ final class Subscriptions {
         });
     }
 
-    /** Sets all names of a queue, and takes over their subscriptions from any previous queue. */
+    /**
+     * Sets the names whose subscriptions a queue serves, and takes those subscriptions over from any previous queue. An
+     * empty set detaches the queue.
+     */
     synchronized void serve(MessageQueue queue, Set<String> names) {
         Set<String> before = names.isEmpty() ? namesByQueue.remove(queue) : namesByQueue.put(queue, names);
         Set<String> affected = new TreeSet<>(names);
@@ -134,7 +137,7 @@ final class Subscriptions {
             this.subscriber = subscriber;
         }
 
-        /** Replaces the local queue that it receives from. */
+        /** Attaches this subscription to another local queue, or to none. */
         void attach(@Nullable MessageQueue next) {
             detach(CloseCause.NORMAL);
             queue = next;
@@ -181,7 +184,7 @@ final class Subscriptions {
             synchronized (Subscriptions.this) {
                 if (!ended) {
                     notifyQueue(Dispatcher::rebind);
-                    // A peer learns the scopes from the SUBSCRIBE.
+                    // Reconnect the relays, because a peer learns the scopes only from the relay's SUBSCRIBE.
                     relayFrom(List.of());
                     updateRelays();
                 }
@@ -200,7 +203,7 @@ final class Subscriptions {
             relayFrom(subscriber.capacity() == null ? List.of() : instances.endpoints(topic.name()));
         }
 
-        /** Replaces the peers that it receives from. */
+        /** Ends and opens relays so that this subscription receives from exactly these peers. */
         private void relayFrom(List<PeerListenerEndpoint> wanted) {
             relays.forEach((endpoint, relay) -> {
                 if (!wanted.contains(endpoint)) {

@@ -1,5 +1,5 @@
 /**
- * Named, durable message queues for MQTT consumers. A queue stores the local broker's messages that match its filter,
+ * Named, durable message queues for MQTT consumers. A queue stores the messages from its source that match its filter,
  * and delivers each until a consumer acknowledges it.
  */
 @NullMarked

@@ -1,10 +1,13 @@
 package dev.mqttdq.queues.dispatch;
 
-/** Why a device's connection ended, which decides whether that counts against its command. */
+/**
+ * Why a device's connection ended. That decides whether the unacknowledged command, the queued message that the device
+ * was handling, is charged with a failed delivery.
+ */
 public enum CloseCause {
-    /** A close of ours that has nothing to do with the command. */
+    /** The service closed the connection, for a reason that has nothing to do with the command. */
     NORMAL(0),
-    /** The device has sent a normal DISCONNECT, and so has no further SUBSCRIBE on its way. */
+    /** The device sent a normal DISCONNECT. It has therefore finished sending its SUBSCRIBE packets. */
     DISCONNECT(0x04),
     /** The link has failed or the device has crashed; both look the same. */
     LOST(0x80),
@@ -17,12 +20,12 @@ public enum CloseCause {
         this.reasonCode = reasonCode;
     }
 
-    /** The reason code of the DISCONNECT with which a relay passes it to the queue's owner. */
+    /** The DISCONNECT reason code with which a relay reports this cause to the instance that owns the queue. */
     public int reasonCode() {
         return reasonCode;
     }
 
-    /** Whether it counts against a command in flight. */
+    /** Whether this cause counts as a failed delivery of the command in flight. */
     boolean isFailure() {
         return this == LOST || this == TIMEOUT;
     }

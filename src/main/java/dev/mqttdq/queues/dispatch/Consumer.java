@@ -35,22 +35,31 @@ public final class Consumer {
     private final String connectionId;
     private @Nullable Subscriber subscriber;
 
-    /** Null if it receives nothing. */
+    /** What this consumer reads from the queue; null if it receives nothing. */
     private QueueTopic.@Nullable Target target;
 
-    /** In the order of sending. */
+    /** The unacknowledged deliveries, in the order of sending. */
     private final Set<Sent> inflight = new LinkedHashSet<>(2);
 
-    /** Deliveries that have timed out, by their number. They count against the window until a later one is answered. */
+    /**
+     * The deliveries that have timed out, by their number. They count against the window until the client responds to
+     * them or to a later delivery.
+     */
     private final TreeMap<Long, Sent> overdue = new TreeMap<>();
 
-    /** When the client passed over a delivery in flight, by responding to a later one. It has started it by then. */
+    /**
+     * For each delivery in flight that the client has <i>passed over</i> by responding to a later one, the time at
+     * which it did so. The client must have started on that delivery by then.
+     */
     private final Map<Sent, Long> passedAtNanos = new HashMap<>(2);
 
     /** Deliveries that have timed out after the client passed over them. It may never respond to them. */
     private final Set<Sent> skipped = new HashSet<>(2);
 
-    /** Their messages. The client is likely to skip another copy too. */
+    /**
+     * The messages of the {@link #skipped} deliveries. If one of them is sent again, the client is likely to skip it
+     * again.
+     */
     private final Set<DeliveryState> skippedMessages = new HashSet<>(2);
 
     private long deliveries;
@@ -65,22 +74,22 @@ public final class Consumer {
     private int batchSize = MAX_BATCH;
     private boolean blocked;
 
-    /** Whether it has a message that must stay its only one. */
+    /** Whether the consumer has a message that is being tried alone, so that it gets no other until it responds. */
     private boolean exclusive;
 
     private boolean displaced;
 
-    /** How it got its group; null if it has displaced no other consumer. */
+    /** How this consumer took over its group; null if it has displaced no other consumer. */
     GroupProblems.@Nullable Takeover takeover;
 
-    /** One delivery of a message. They are numbered from 1 for each consumer. */
+    /** One delivery of a message. Deliveries are numbered from 1 for each consumer. */
     record Sent(long number, DeliveryState message, long atNanos) {}
 
     /**
-     * The messages of a timeout, the oldest first.
+     * The messages whose deliveries a timeout has ended, the oldest first.
      *
-     * @param failed those that the consumer could start
-     * @param blocked those that may have waited behind another one
+     * @param failed the messages that the consumer could have started on, for which the timeout counts as a failure
+     * @param blocked the messages that may only have waited behind another one
      */
     record Timeout(List<DeliveryState> failed, List<DeliveryState> blocked) {}
 
@@ -113,7 +122,10 @@ public final class Consumer {
         return clientId.equals(other.clientId) && connectionId.equals(other.connectionId);
     }
 
-    /** Sends it nothing more, and closes its connection, which detaches it. */
+    /**
+     * Sends this consumer nothing more, because another has taken over its group. Its connection is closed, which later
+     * detaches it.
+     */
     void displace() {
         displaced = true;
         if (subscriber != null) {
@@ -121,7 +133,7 @@ public final class Consumer {
         }
     }
 
-    /** Closes its connection, which detaches it. */
+    /** Closes the consumer's connection, which later detaches it. */
     void disconnectAfterTimeouts() {
         if (subscriber != null) {
             subscriber.disconnectAfterTimeouts();
@@ -132,7 +144,10 @@ public final class Consumer {
         return displaced;
     }
 
-    /** Decides what it reads under these settings. Returns false if its filter or the ACL allows nothing. */
+    /**
+     * Determines whether this consumer reads the whole queue or one group under these settings. Returns false if its
+     * filter does not fit the queue, or the ACL denies it.
+     */
     boolean bind(MessageQueueSettings settings) {
         Set<QueueTopic.Scope> allowed = subscriber == null ? Set.of() : subscriber.scopes();
         target = topic.targetIn(settings)
@@ -166,7 +181,10 @@ public final class Consumer {
                 .toList();
     }
 
-    /** MQTT cannot recall a delivery, so it counts against the window until the client responds. */
+    /**
+     * Stops tracking a delivery whose message was deleted. MQTT cannot recall a delivery, so it still counts against
+     * the window until the client responds.
+     */
     void cancel(Sent sent) {
         inflight.remove(sent);
         passedAtNanos.remove(sent);
@@ -174,7 +192,7 @@ public final class Consumer {
         exclusive = false;
     }
 
-    /** How many more messages it is likely to accept. */
+    /** How many more messages this consumer is likely to accept. */
     int room(int window) {
         if (blocked || exclusive || displaced) {
             return 0;
@@ -192,35 +210,40 @@ public final class Consumer {
         return inflight.isEmpty() && pendingOverdue().isEmpty();
     }
 
-    /** Whether it may have used up its Receive Maximum with deliveries that it will never answer. */
+    /** Whether the client may have used up its Receive Maximum with skipped deliveries, which it will never answer. */
     boolean isBlockedBySkipped() {
         return blocked && inflight.isEmpty() && !skipped.isEmpty();
     }
 
-    /** Whether only deliveries that have timed out use up its Receive Maximum, or this window. */
+    /**
+     * Whether the consumer has no room only because timed-out deliveries fill its Receive Maximum or the given window.
+     */
     boolean isFullOfTimeouts(int window) {
         int overdueCount = pendingOverdue().size();
         boolean isBlockedByOverdue = overdueCount >= window || (blocked && overdueCount > 0);
         return isBlockedBySkipped() || (inflight.isEmpty() && isBlockedByOverdue);
     }
 
-    /** Whether it has responded to later messages, and left earlier ones unanswered beyond their timeout. */
+    /** Whether the client has responded to later messages, and left earlier ones unanswered beyond their timeout. */
     boolean hasSkipped() {
         return !skipped.isEmpty();
     }
 
-    /** Its timed-out messages that it may still be working on, because it has responded to no later one. */
+    /** The timed-out deliveries that the client may still be working on, because it has responded to no later one. */
     Collection<Sent> pendingOverdue() {
         return overdue.isEmpty() ? List.of() : overdue.tailMap(lastResponded).values();
     }
 
-    /** Whether it has this message already, behind another one that has timed out. A copy would only run twice. */
+    /**
+     * Whether the client already has this message, waiting behind another one that has timed out. If it were sent
+     * again, the client would only process it twice.
+     */
     boolean hasWaitingCopyOf(DeliveryState message) {
         return isStuckBefore(message)
                 && pendingOverdue().stream().anyMatch(sent -> sent.message().equals(message));
     }
 
-    /** Whether another message, which has timed out, may keep it from starting this one. */
+    /** Whether the client may be stuck on another message that has timed out, and so cannot start on this one. */
     private boolean isStuckBefore(DeliveryState message) {
         Collection<Sent> pending = pendingOverdue();
         return !pending.isEmpty() && !pending.iterator().next().message().equals(message);
@@ -231,7 +254,8 @@ public final class Consumer {
     }
 
     /**
-     * Sends a message. A consumer that had no room restarts with small batches.
+     * Sends a message. If the consumer has no room, its batch size drops to one, and then doubles with each message
+     * that it accepts.
      *
      * @param alone whether to send nothing else until the client responds
      */
@@ -264,7 +288,7 @@ public final class Consumer {
         return result;
     }
 
-    /** Its connection has room again. */
+    /** Records that the consumer's connection has room again. */
     void unblock() {
         blocked = false;
     }
@@ -306,20 +330,23 @@ public final class Consumer {
         }
     }
 
-    /** How long it has been able to work on its oldest message in flight; 0 if it has none. */
+    /** How long the client has been able to work on its oldest message in flight; 0 if it has none. */
     long workingNanos(long now) {
         return inflight.isEmpty() ? 0 : now - startedAtNanos;
     }
 
-    /** How long it has been on one message, even if that has timed out. */
+    /**
+     * How long the client has made no progress. Unlike {@link #workingNanos}, this keeps counting after the message has
+     * timed out.
+     */
     long stalledNanos(long now) {
         boolean hasTimedOut = !pendingOverdue().isEmpty() || isBlockedBySkipped();
         return hasTimedOut ? now - progressedAtNanos : workingNanos(now);
     }
 
     /**
-     * Ends the oldest delivery. If the client has responded to no later one, it may be stuck, so all others end too.
-     * There must be one in flight.
+     * Times out the oldest delivery in flight, which must exist. If the client has responded to no later delivery, it
+     * may be stuck, so all its other deliveries end too.
      */
     Timeout timeOut(long now) {
         Sent oldest = inflight.iterator().next();
@@ -341,8 +368,9 @@ public final class Consumer {
     }
 
     /**
-     * Removes all messages in flight, and returns them, the oldest first. It also releases the subscriber and its
-     * connection, because the history of a rejected message may reference this consumer for long.
+     * Removes all messages in flight, and returns them, the oldest first. It also drops the reference to the
+     * subscriber, so that the connection can be garbage-collected: the history of a rejected message may reference this
+     * consumer for a long time.
      */
     List<DeliveryState> abandon() {
         subscriber = null;

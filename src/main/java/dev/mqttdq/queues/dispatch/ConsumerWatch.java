@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerWatch {
 
-    /** As for a bridge. A longer {@code ack_timeout} replaces it. */
+    /**
+     * A consumer that makes no progress for this long is reported as stalled; bridges use the same limit. A longer
+     * {@code ack_timeout} replaces it for workers, and any {@code ack_timeout} is added to it for devices.
+     */
     private static final Duration STALL_LIMIT = Duration.ofSeconds(60);
 
-    /** For a group's consumer while a newer connection waits for the same group. */
+    /** The shorter stall limit for a group's consumer while a newer connection waits for the same group. */
     private static final Duration SUCCESSOR_LIMIT = Duration.ofSeconds(10);
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -67,14 +70,14 @@ final class ConsumerWatch {
         this.onTimeout = onTimeout;
     }
 
-    /** Applies to the messages in flight too. */
+    /** Applies new settings, also to the messages that are already in flight. */
     void reconfigure(MessageQueueSettings settings) {
         consumerType = settings.consumers();
         window = settings.consumerMaxInflight();
         limitsDeliveries = settings.maxDeliveries() > 0;
         long configured = settings.ackTimeout().toNanos();
         if (settings.servesDevices()) {
-            // The listener times a device, because it knows when the device could respond.
+            // The listener enforces ack_timeout for devices, because only it knows when a device could respond.
             timeoutNanos = 0;
             stallLimitNanos = STALL_LIMIT.toNanos() + configured;
         } else {
@@ -95,7 +98,7 @@ final class ConsumerWatch {
         }
     }
 
-    /** Withdraws the findings, because the counters outlive this dispatcher. */
+    /** Stops the timer and clears the findings. The counters outlive this dispatcher, and would keep showing them. */
     void close() {
         if (timer != null) {
             timer.cancel(false);
@@ -138,9 +141,12 @@ final class ConsumerWatch {
     }
 
     /**
-     * MQTT allows no further message until the client acknowledges one, so only a new connection frees it. That
-     * discards its late acknowledgements: without {@code max_deliveries}, a slow job would be repeated for ever. A
-     * client that has skipped no message may be working on a slow one, and gets more time.
+     * Whether to disconnect a consumer whose window is full of timed-out deliveries. MQTT allows no further message
+     * until the client acknowledges one, so only a new connection frees the window.
+     *
+     * <p>A disconnect discards the client's late acknowledgements, so without {@code max_deliveries} a slow job would
+     * be repeated for ever. The consumer is therefore disconnected only if that limit is set. A client that has skipped
+     * no message may be working on a slow one, and gets more time.
      */
     private boolean mustReconnect(Consumer consumer, long now) {
         long graceNanos = consumer.hasSkipped() ? timeoutNanos : stallLimitNanos;
@@ -178,7 +184,8 @@ final class ConsumerWatch {
     }
 
     private void addStall(Consumer consumer, long stalledNanos, Map<QueueFinding.Kind, QueueFinding> found) {
-        // A newer connection may be the same device, which waits behind its old one.
+        // A newer connection for the same group may be the same device after a reconnect, which now waits behind its
+        // own dead connection. Report that stall sooner.
         boolean blocksSuccessor =
                 consumerType == null && stalledNanos > SUCCESSOR_LIMIT.toNanos() && consumers.hasSuccessor(consumer);
         if (stalledNanos > stallLimitNanos) {

@@ -21,15 +21,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribed consumers of a queue, by what they read, and which of them have room. It keeps the store informed of
- * the groups whose own consumers have room. Confined to the queue's loop.
+ * The subscribed consumers of a queue, arranged by whether they read the whole queue or one group. It tracks which of
+ * them have room for more messages, and tells the store which groups have a consumer of their own with room. Confined
+ * to the queue's loop.
  */
 final class Consumers {
 
-    /** Accepts every consumer, without the cost of testing each. */
+    /** The predicate that accepts every consumer. It is recognized by identity, which saves testing each consumer. */
     static final Predicate<Consumer> ANY = consumer -> true;
 
-    /** A whole fleet can be silent, and each of its connects updates the finding. */
+    /**
+     * How many {@link #silent} consumers are searched for an example to report. The search is limited because a whole
+     * fleet can be silent, and each of its connects updates the finding.
+     */
     private static final int MAX_EXAMINED = 100;
 
     private final PartitionQueue store;
@@ -39,7 +43,10 @@ final class Consumers {
     private final Map<String, Pool> byGroup = new HashMap<>();
     private final Map<Consumer, Pool> pools = new LinkedHashMap<>();
 
-    /** Their filter or the ACL allows them nothing under the current settings. */
+    /**
+     * The consumers that receive nothing, because their filter does not fit the queue's current settings or the ACL
+     * denies them.
+     */
     private final Set<Consumer> silent = new LinkedHashSet<>();
 
     private MessageQueueSettings settings;
@@ -82,7 +89,7 @@ final class Consumers {
         update(consumer);
     }
 
-    /** Returns whether it was subscribed. */
+    /** Removes a consumer, and returns whether it was subscribed. */
     boolean remove(Consumer consumer) {
         Pool pool = pools.remove(consumer);
         if (pool == null) {
@@ -97,14 +104,17 @@ final class Consumers {
         return true;
     }
 
-    /** Decides again what it reads. */
+    /**
+     * Determines again whether a consumer reads the whole queue, one group or nothing. Call it after a change of the
+     * queue's settings or of the ACL.
+     */
     void rebind(Consumer consumer) {
         if (remove(consumer)) {
             add(consumer);
         }
     }
 
-    /** Updates whether it has room, without changing its position. */
+    /** Updates whether a consumer has room. One that still has room keeps its place in the serving order. */
     void update(Consumer consumer) {
         Pool pool = pools.get(consumer);
         if (pool == null) {
@@ -126,13 +136,13 @@ final class Consumers {
         }
     }
 
-    /** Moves it to the end. */
+    /** Moves a consumer that has just received a message to the end of the serving order. */
     void served(Consumer consumer) {
         Objects.requireNonNull(pools.get(consumer)).withRoom.remove(consumer);
         update(consumer);
     }
 
-    /** Those that receive messages. */
+    /** The consumers that receive messages, which excludes the silent ones. */
     Set<Consumer> receiving() {
         return pools.keySet();
     }
@@ -141,7 +151,7 @@ final class Consumers {
         return silent.size();
     }
 
-    /** Names one of the silent subscriptions; null if there is none. */
+    /** The status finding about subscriptions that receive nothing, with one example; null if there are none. */
     @Nullable
     QueueFinding silentFinding() {
         if (silent.isEmpty()) {
@@ -157,7 +167,8 @@ final class Consumers {
                 ? " subscriptions receive nothing, because they do not name one whole group of " + filter
                         + ", or the ACL denies some of their groups"
                 : " subscriptions use a filter other than " + filter + " and receive nothing";
-        // A client that asks for none of this queue's topics misses none of its messages.
+        // If the filters match none of this queue's topics, the clients miss none of its messages, so a notice is
+        // enough.
         QueueFinding.Severity severity =
                 related.isPresent() ? QueueFinding.Severity.WARNING : QueueFinding.Severity.NOTICE;
         return QueueFinding.Kind.SILENT_SUBSCRIPTIONS.with(
@@ -179,7 +190,10 @@ final class Consumers {
         return !byGroup.isEmpty();
     }
 
-    /** Those that read a group's messages; null stands for a message without a group. */
+    /**
+     * The consumers that read a group's messages, including those of the whole queue. Pass null for a message without a
+     * group.
+     */
     Stream<Consumer> of(@Nullable String group) {
         Pool own = byGroup.get(group);
         return own == null ? ofWholeQueue.all.stream() : Stream.concat(own.all.stream(), ofWholeQueue.all.stream());
@@ -207,7 +221,10 @@ final class Consumers {
         };
     }
 
-    /** A group's own consumers come before those of the whole queue. */
+    /**
+     * The suitable consumers with room. Those of the whole queue are considered only if the group has no such consumer
+     * of its own.
+     */
     private Collection<Consumer> candidates(@Nullable String group, Predicate<Consumer> suitable) {
         Pool own = byGroup.get(group);
         Collection<Consumer> found = own == null ? List.of() : candidates(own, suitable);
@@ -221,7 +238,7 @@ final class Consumers {
         return pool.withRoom.stream().filter(suitable).toList();
     }
 
-    /** 0 for a consumer that receives nothing. */
+    /** How many more messages a consumer can take; 0 for one that receives nothing. */
     int room(Consumer consumer) {
         return pools.containsKey(consumer) ? consumer.room(settings.consumerMaxInflight()) : 0;
     }

@@ -15,8 +15,10 @@ public final class DeliveryLog {
     private static final int MAX_ENTRIES = 200_000;
 
     /**
-     * @param clientId the client that acknowledged it, or else the last that got it
-     * @param reasonCode of that client's PUBACK; null if it sent none
+     * The deliveries of one message.
+     *
+     * @param clientId the client that acknowledged the message, or else the last one that received it
+     * @param reasonCode the reason code of that client's PUBACK; null if it sent none
      */
     public record Entry(
             int deliveries,

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 /** The delivery history of one message. It is kept in memory only. Confined to the queue's loop. */
 final class DeliveryState {
 
-    /** Workers that it crashes may get a new client ID at each restart, for days. */
+    /**
+     * Limits {@link #failedClients}. A message may crash its workers for days, and they may get a new client ID at each
+     * restart.
+     */
     private static final int MAX_FAILED_CLIENTS = 256;
 
     final long offset;
@@ -24,22 +27,31 @@ final class DeliveryState {
     /** The failures that count towards {@code max_deliveries}. */
     int failures;
 
-    /** Disconnects while its consumer had other messages too. */
+    /**
+     * How often a consumer disconnected while it had this message and others in flight, so that it is unknown which of
+     * them was the cause.
+     */
     int interruptions;
 
-    /** The interruptions in which it was the oldest. They become failures if a disconnect recurs with it alone. */
+    /**
+     * The interruptions in which this message was the consumer's oldest. They are added to {@link #failures} if a
+     * consumer later disconnects with only this message in flight.
+     */
     int unprovenFailures;
 
-    /** Whether it waits for an idle consumer, to be tried alone. */
+    /** Whether the message waits for an idle consumer, so that it can be tried alone. */
     boolean awaitsIdleConsumer;
 
-    /** How often it was delayed. */
+    /** How often the message has been delayed for a retry, which determines its back-off. */
     int waits;
 
-    /** The client IDs that have failed it, the latest last. */
+    /** The IDs of the clients at which a delivery of this message has failed, the latest last. */
     Set<String> failedClients = Set.of();
 
-    /** The consumers that rejected it or could not receive it in this round. Each is tried once before it waits. */
+    /**
+     * The consumers that rejected the message or could not receive it in this round. In a <i>round</i>, each consumer
+     * is tried at most once; the message then waits for the next round.
+     */
     Set<Consumer> excluded = Set.of();
 
     /** When the next round begins. */
@@ -48,13 +60,13 @@ final class DeliveryState {
     /** Whether an acknowledgement arrived after its timeout. */
     boolean acknowledged;
 
-    /** Whether a lost connection of its device is among its failures. */
+    /** Whether at least one of the failures was a lost connection of the device. */
     boolean failedByClose;
 
-    /** Whether even a new connection must wait for the next round. */
+    /** Whether the message must wait for the next round even if a new connection could take it earlier. */
     boolean throttled;
 
-    /** Null unless it waits for its device to subscribe to its topic. */
+    /** Null unless the message waits for its device to subscribe to a filter that matches its topic. */
     @Nullable
     Unmatched unmatched;
 
@@ -65,7 +77,7 @@ final class DeliveryState {
         this.attempts = attempts;
     }
 
-    /** Accepts the consumers that may get it in this round. */
+    /** A predicate for the consumers that may get this message in the current round. */
     Predicate<Consumer> suitable() {
         if (!awaitsIdleConsumer && excluded.isEmpty()) {
             return Consumers.ANY;
@@ -81,7 +93,10 @@ final class DeliveryState {
         excluded = Set.copyOf(all);
     }
 
-    /** A restarted worker often has a new client ID, so further clients are no reason to skip the back-off. */
+    /**
+     * Whether the message has failed at more than two clients. From then on, a client that has not tried it is no
+     * reason to skip the back-off, because that is often just a restarted worker with a new client ID.
+     */
     boolean hasFailedWidely() {
         return failedClients.size() > 2;
     }
@@ -95,7 +110,7 @@ final class DeliveryState {
         failedClients = all.size() == 1 ? Set.of(clientId) : all;
     }
 
-    /** Opens it to all consumers again. */
+    /** Begins the next round, in which all consumers may get the message again. */
     void nextRound() {
         excluded = Set.of();
         awaitsIdleConsumer = false;

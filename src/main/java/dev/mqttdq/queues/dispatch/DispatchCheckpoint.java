@@ -14,15 +14,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records in the catalog how far a queue has dispatched each priority, and when. After a restart, an unsettled message
- * before the mark is flagged as a redelivery, unless it was delayed beyond that time. The mark is not fsynced: it
- * survives a crash of the process, but a power failure may lose the last seconds. Confined to the queue's loop.
+ * Records in the catalog the offset up to which a queue has dispatched the messages of each priority, and the time of
+ * that <i>mark</i>. After a restart, an unsettled message before the mark is flagged as a redelivery, unless it is a
+ * delayed message that was not due yet at that time. The mark is not fsynced: it survives a crash of the process, but a
+ * power failure may lose the last seconds. Confined to the queue's loop.
  */
 public final class DispatchCheckpoint {
 
     private static final Logger log = LoggerFactory.getLogger(DispatchCheckpoint.class);
 
-    /** "mqdqsnt" and version 2. Version 1 has neither this nor {@link #legacyEnd}. */
+    /**
+     * The first eight bytes of the stored mark: "mqdqsnt" and the format version 2. Version 1 stores neither these nor
+     * {@link #legacyEnd}.
+     */
     private static final long MAGIC = 0x6d716471736e7402L;
 
     private static final int PRIORITIES = 10;
@@ -32,7 +36,7 @@ public final class DispatchCheckpoint {
     private final Catalog catalog;
     private final String key;
 
-    /** The highest offset reached under version 1. */
+    /** The highest mark that was stored in format version 1. Messages before it keep their old form of message ID. */
     private final long legacyEnd;
 
     private final long[] previousRun = new long[PRIORITIES];
@@ -96,7 +100,8 @@ public final class DispatchCheckpoint {
         boolean changed = false;
         for (StoredMessage stored : batch) {
             int level = priority(stored.message());
-            // The time of the mark matters only for delayed messages.
+            // A delayed message needs a write even if the offset does not advance, because the time of the mark decides
+            // whether it counts as delivered.
             changed |= stored.offset() >= reached[level]
                     || stored.message().heldUntilMillis() > stored.message().arrivedAtMillis();
             reached[level] = Math.max(reached[level], stored.offset() + 1);
@@ -110,7 +115,7 @@ public final class DispatchCheckpoint {
         try {
             catalog.write(key, bytes.array(), Catalog.Durability.BEST_EFFORT);
         } catch (StorageException e) {
-            // Delivery matters more than the mark.
+            // Keep delivering. Without the mark, a redelivery after a restart is merely not flagged as one.
             log.debug("Cannot write {}", key, e);
         }
     }

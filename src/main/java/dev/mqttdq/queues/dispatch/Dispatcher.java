@@ -137,13 +137,19 @@ public final class Dispatcher {
         capacityChanged(consumer);
     }
 
-    /** Offers a command again that matched none of the consumer's earlier filters. */
+    /**
+     * Offers a device's waiting command again after the device has changed its filters, because a new filter may match
+     * it.
+     */
     public void filtersChanged(Consumer consumer) {
         redelivery.filtersChanged(consumer);
         proceed();
     }
 
-    /** Makes a device the only consumer of its group. The others return their messages when their connections close. */
+    /**
+     * Makes a device the only consumer of its group, by disconnecting the group's other consumers. Their messages are
+     * requeued when their connections have closed.
+     */
     private void takeOverGroup(Consumer device) {
         String group = device.group();
         if (!settings.servesDevices() || group == null || device.isDisplaced()) {
@@ -156,7 +162,8 @@ public final class Dispatcher {
         for (Consumer previous : others) {
             previous.displace();
             consumers.update(previous);
-            // The new connection is offered the command before the previous one is detached.
+            // End the wait for a filter of the previous connection now, because the new connection is offered the
+            // command before the previous one is detached.
             redelivery.stopAwaitingFilter(previous, CloseCause.LOST);
             groupProblems.displaced(group, previous, device);
             watch.watch(device);
@@ -191,7 +198,7 @@ public final class Dispatcher {
         counters.inflight.addAndGet(-messages.size());
         boolean subscribed = consumers.remove(consumer);
         countConsumers();
-        // A queue that is paused or stops offers no command, so the device has missed none.
+        // A paused or stopping queue offers no command, so a missing filter must not count as a failure then.
         if (!paused) {
             redelivery.stopAwaitingFilter(consumer, cause);
         }
@@ -254,7 +261,7 @@ public final class Dispatcher {
         return Stream.concat(consumers.receiving().stream(), leaving.keySet().stream());
     }
 
-    /** Describes those of the messages that have been delivered, in their stored order. */
+    /** The delivery state of those messages with these offsets that have been delivered, in their stored order. */
     public List<DeliveryView> deliveries(Set<Long> offsets) {
         Map<Long, DeliveryView> found = new TreeMap<>();
         for (long offset : offsets) {

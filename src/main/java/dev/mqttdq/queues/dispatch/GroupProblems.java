@@ -18,10 +18,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Names the groups whose own consumers keep failing, or keep displacing each other. Confined to the queue's
- * loop.
- */
+/** Reports the groups whose own consumers keep failing, or keep displacing each other. Confined to the queue's loop. */
 final class GroupProblems {
 
     static final String DEVICE_ADVICE = "if its consumers are devices, set consumers = devices on the queue";
@@ -32,20 +29,33 @@ final class GroupProblems {
     private static final int MAX_NAMED_GROUPS = 5;
     private static final int MAX_COUNTED_GROUPS = 10_000;
 
-    /** An outage can affect a whole fleet, and a forgotten group would lose its next command within seconds. */
+    /**
+     * Limits {@link #withLostCommand}. The limit is high because an outage can affect a whole fleet. A group that is
+     * dropped from the set has its retries no longer slowed down, and could lose its next command within seconds.
+     */
     private static final int MAX_PROTECTED_GROUPS = 100_000;
 
     private static final Duration BACKLOG_CHECK = Duration.ofSeconds(10);
 
-    /** After this time without another failure, the device counts as absent. */
+    /**
+     * A failure is shown for this long, plus {@code ack_timeout}. If no further failure follows, the device is assumed
+     * to be merely offline.
+     */
     private static final Duration FAILURE_SHOWN = Duration.ofMinutes(10);
 
     private static final Duration TAKEOVER_SHOWN = Duration.ofMinutes(2);
 
-    /** No device sleeps or restarts this often. */
+    /**
+     * Takeovers that follow each other within this time suggest two live clients, because no device sleeps or restarts
+     * that often.
+     */
     private static final Duration RAPID_TAKEOVER = Duration.ofSeconds(2);
 
-    /** @param streak the consecutive takeovers that suggest two live clients */
+    /**
+     * How a consumer took over its group from another.
+     *
+     * @param streak the number of consecutive takeovers that suggest two live clients
+     */
     record Takeover(String displacedClientId, long atNanos, int streak) {}
 
     private record Failure(String group, Kind kind, String text, long untilNanos) {}
@@ -53,10 +63,16 @@ final class GroupProblems {
     private final PartitionQueue store;
     private final TaskLoop loop;
 
-    /** Failures since each group's last acknowledgement. A message's own count ends when it is replaced or expires. */
+    /**
+     * The number of failures since each group's last acknowledgement. They are counted per group, because the count of
+     * a message is lost when that message is replaced or expires.
+     */
     private final Map<String, Integer> streaks = new LinkedHashMap<>();
 
-    /** The groups in which lost connections have dead-lettered a command since the last acknowledgement. */
+    /**
+     * The groups in which a command became a dead letter after lost connections, and that have acknowledged nothing
+     * since. Their retries are slowed down.
+     */
     private final Set<String> withLostCommand = new LinkedHashSet<>();
 
     /** The latest first. */
@@ -72,7 +88,7 @@ final class GroupProblems {
         checkedAtNanos = loop.nanoTime();
     }
 
-    /** Reports a group that has failed often enough. */
+    /** Counts a failed delivery, and reports its group once that has failed often enough. */
     void failed(MessageQueueSettings settings, DeliveryState message, Kind kind, String cause) {
         count(settings, message, kind, cause, advice(settings));
     }
@@ -155,7 +171,10 @@ final class GroupProblems {
         }
     }
 
-    /** The store drops and deletes waiting messages without the dispatcher. If it fails, the findings stay. */
+    /**
+     * Removes a group's failure from the status if the group has no backlog any more. This must be polled, because the
+     * store drops and deletes queued messages without telling the dispatcher. If the query fails, the failure stays.
+     */
     private void withdrawWithoutBacklog(Failure failure) {
         store.groups(new GroupQuery(failure.group, "", GroupQuery.Order.NAME, 1))
                 .thenAcceptAsync(
@@ -167,7 +186,11 @@ final class GroupProblems {
                         loop::execute);
     }
 
-    /** One device that returns also displaces its old connection, but slowly, and never with an earlier client ID. */
+    /**
+     * Records a takeover, and reports the group if two live clients seem to compete for it. A single device that
+     * reconnects also displaces its old connection. But it does not do so in rapid succession, and does not alternate
+     * between two client IDs.
+     */
     void displaced(String group, Consumer previous, Consumer next) {
         long now = loop.nanoTime();
         Takeover last = previous.takeover;

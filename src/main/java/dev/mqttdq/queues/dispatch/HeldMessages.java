@@ -22,7 +22,8 @@ final class HeldMessages {
     private final TreeSet<DeliveryState> held = new TreeSet<>(BY_TIME.thenComparingLong(message -> message.offset));
     private final Map<String, DeliveryState> byGroup = new HashMap<>();
 
-    // These counts avoid futile searches.
+    // How many held messages exclude each consumer, and how many wait for an idle consumer. With these counts, takeFor
+    // can skip a search that would find nothing.
     private final Map<Consumer, Integer> exclusions = new HashMap<>();
     private int awaitingIdle;
 
@@ -43,7 +44,7 @@ final class HeldMessages {
         return byGroup.get(group);
     }
 
-    /** Returns whether it was held. */
+    /** Removes a message, and returns whether it was held. */
     boolean remove(DeliveryState message) {
         if (!held.remove(message)) {
             return false;
@@ -84,7 +85,7 @@ final class HeldMessages {
         if (message.awaitsIdleConsumer || !message.excluded.isEmpty()) {
             return message.suitable().test(consumer);
         }
-        // It is held after a disconnect, so the same client must not be the next to get it.
+        // The message is held after a disconnect, so only a client at which it has not failed may get it early.
         return !message.failedClients.contains(consumer.clientId()) && !message.hasFailedWidely();
     }
 
@@ -96,7 +97,7 @@ final class HeldMessages {
         return due;
     }
 
-    /** Empty if no message is held. */
+    /** The time until the next retry is due; empty if no message is held. */
     Optional<Duration> untilNextIsDue(long now) {
         if (held.isEmpty()) {
             return Optional.empty();

@@ -9,7 +9,10 @@ import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A message's priority from 0 to 9; 0 if the expression yields no such number. */
+/**
+ * Computes a message's priority, from 0 to 9, with the queue's priority expression. The priority is 0 if the expression
+ * fails or yields no such number.
+ */
 public record Priority(KeyExpression expression, Publisher publisher) implements ToIntFunction<ApplicationMessage> {
 
     private static final Pattern DIGIT = Pattern.compile("[0-9]");

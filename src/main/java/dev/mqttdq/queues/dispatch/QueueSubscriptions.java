@@ -62,7 +62,7 @@ public interface QueueSubscriptions {
     /** Controls a subscription. Each method may be called repeatedly. */
     interface Attachment {
 
-        /** The connection has closed, so its messages in flight are redelivered. */
+        /** Ends the subscription because its connection has closed. Its messages in flight are redelivered. */
         void close(CloseCause cause);
 
         /** Sends no more, and redelivers the messages in flight after {@code unsubscribe_grace} or at the close. */
@@ -70,16 +70,16 @@ public interface QueueSubscriptions {
             close(CloseCause.NORMAL);
         }
 
-        /** The result of {@link Subscriber#scopes} has changed. */
+        /** Tells the queue that the result of {@link Subscriber#scopes} has changed. */
         default void scopesChanged() {}
 
-        /** The result of {@link Subscriber#filters} has changed. */
+        /** Tells the queue that the result of {@link Subscriber#filters} has changed. */
         default void filtersChanged() {}
     }
 
     /**
-     * One subscription of a connected client. It is called on the queue's loop and must not block. A few calls may
-     * follow its end, which it refuses.
+     * One subscription of a connected client. It is called on the queue's loop and must not block. A few offers may
+     * still arrive after the subscription has ended, and it must refuse them.
      */
     interface Subscriber {
 
@@ -91,12 +91,18 @@ public interface QueueSubscriptions {
             return null;
         }
 
-        /** The filters of which a message must match one; empty if it accepts all that its topic selects. */
+        /**
+         * The client's topic filters, of which a message must match one; empty if the subscription accepts every
+         * message of its queue or group.
+         */
         default List<String> filters() {
             return List.of();
         }
 
-        /** With the client ID, it identifies the client's connection, also if a peer relays the subscription. */
+        /**
+         * Identifies the client's connection, together with the client ID. That also holds if a peer relays the
+         * subscription.
+         */
         default String connectionId() {
             return "";
         }
@@ -107,7 +113,7 @@ public interface QueueSubscriptions {
         /** Closes the client's connection, because messages that it has not acknowledged leave no room for others. */
         default void disconnectAfterTimeouts() {}
 
-        /** What the ACL allows it to read. */
+        /** What the ACL allows this subscription to read. */
         default Set<QueueTopic.Scope> scopes() {
             return EnumSet.allOf(QueueTopic.Scope.class);
         }
@@ -165,11 +171,11 @@ public interface QueueSubscriptions {
         SENT,
         /** The client's Receive Maximum is reached across its subscriptions, or its socket is not writable. */
         NO_ROOM,
-        /** It exceeds the client's Maximum Packet Size (MQTT 5.0 section 3.1.2.11.4). */
+        /** The message exceeds the client's Maximum Packet Size (MQTT 5.0 section 3.1.2.11.4). */
         TOO_LARGE,
-        /** The client has published it, and subscribes with No Local. */
+        /** The client published the message itself, and subscribes with No Local. */
         OWN_MESSAGE,
-        /** It matches none of the {@link Subscriber#filters}. */
+        /** The message matches none of the {@link Subscriber#filters}. */
         NOT_SUBSCRIBED
     }
 }

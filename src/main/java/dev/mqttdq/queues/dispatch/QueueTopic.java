@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the whole topic filter of the SUBSCRIBE
  * @param filter the filter that the queue must have, or one that selects a group; null for any
- * @param shared whether it has the form of a shared subscription. Clients dispatch by its filter, which may be wider
- *     than the queue's.
+ * @param shared whether the topic has the {@code $share/…} form. Client libraries match incoming messages against its
+ *     filter part, so messages keep their original topics. That filter may be wider than the queue's.
  */
 public record QueueTopic(
         String topic, String name, @Nullable TopicFilter filter, boolean shared) {
 
-    /** What a subscription can read. The ACL decides on each separately, because the queue may change later. */
+    /**
+     * What a subscription can read. The ACL decides on each separately, because the queue's settings may change while
+     * the client is subscribed.
+     */
     public enum Scope {
         /** A queue without groups. */
         UNGROUPED,
@@ -52,7 +55,10 @@ public record QueueTopic(
         return Optional.empty();
     }
 
-    /** A plain filter as a subscription to a queue. The shared form delivers on the original topics too. */
+    /**
+     * Converts an ordinary filter, which names no queue, into a subscription to this queue. It uses the
+     * {@code $share/…} form, because that also delivers messages with their original topics.
+     */
     public static Optional<QueueTopic> ofPlain(String queue, String filter) {
         return parse("$share/" + queue + "/" + filter);
     }
@@ -77,9 +83,10 @@ public record QueueTopic(
         return shared ? "$queue/" + name + "/" + filter.value() : topic;
     }
 
-    /** What it reads from a queue with these settings; empty if its filter does not fit. */
+    /** What this subscription reads from a queue with these settings; empty if its filter does not fit the queue. */
     public Optional<Target> targetIn(MessageQueueSettings queue) {
-        // A consumer of the whole queue would take the commands of absent devices.
+        // A queue for devices cannot be read as a whole, because such a consumer would take the commands of absent
+        // devices.
         if (selectsAllOf(queue) && !queue.servesDevices()) {
             return Optional.of(new Target(queue.hasGroups() ? Scope.ALL_GROUPS : Scope.UNGROUPED, null));
         }
@@ -88,7 +95,10 @@ public record QueueTopic(
                 .map(group -> new Target(Scope.ONE_GROUP, group));
     }
 
-    /** The subscription to the whole group of which its filter matches at least a part; empty if it names none. */
+    /**
+     * If this subscription's filter matches at least a part of one group, returns the subscription to that whole group;
+     * otherwise empty.
+     */
     public Optional<QueueTopic> wholeGroupIn(MessageQueueSettings queue) {
         return Optional.ofNullable(filter)
                 .filter(own -> overlaps(queue))

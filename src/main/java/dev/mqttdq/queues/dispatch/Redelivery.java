@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides what follows a delivery: settlement, another attempt now or after a back-off, or a dead letter.
  *
- * <p>A rejected message is offered to each other consumer with room, then held back, and then alternates with new
- * messages. It becomes a dead letter after {@code max_deliveries} failures. A failure is a rejection, a timeout of a
- * message that the consumer could start, or a disconnect while it was the consumer's only message. A disconnect with
- * several messages proves nothing, so they become <em>suspects</em>, which are tried alone.
+ * <p>A rejected message is first offered to each other consumer with room. It is then held back for a while, and when
+ * it is due, the store hands it out in turn with new messages. It becomes a dead letter after {@code max_deliveries}
+ * failures. A failure is a rejection, a timeout of a message that was not waiting behind another one, or a disconnect
+ * while it was the consumer's only message. A disconnect with several messages in flight does not show which one was
+ * the cause, so they become <em>suspects</em>, which are tried alone.
  *
  * <p>With {@code consumers = devices}, a message has one consumer, and its {@link CloseCause} decides whether a
  * disconnect is a failure.
@@ -48,7 +49,10 @@ final class Redelivery {
     /** How long a message waits for a consumer that is idle, can receive it, or has not failed it. */
     private static final long MAX_WAIT_FOR_OTHERS = Duration.ofSeconds(10).toNanos();
 
-    /** A device sends its SUBSCRIBE packets within this time, so a missing filter is reported only afterwards. */
+    /**
+     * A device is expected to send all its SUBSCRIBE packets within this time. Only afterwards is a command that
+     * matches none of its filters reported.
+     */
     private static final long SUBSCRIBE_GRACE = Duration.ofSeconds(3).toNanos();
 
     private final PartitionQueue store;
@@ -61,7 +65,9 @@ final class Redelivery {
     /** The messages that were offered but not consumed, the oldest entry first. */
     private final Map<Long, DeliveryState> histories = new LinkedHashMap<>();
 
-    /** For the status, by offset, the longest failing first. */
+    /**
+     * The messages whose retries the status may report, by offset, starting with the one that has been failing longest.
+     */
     private final Map<Long, Retry> retries = new LinkedHashMap<>();
 
     private final HeldMessages held = new HeldMessages();
@@ -90,7 +96,10 @@ final class Redelivery {
         settings = next;
     }
 
-    /** A message that may have been delivered before a restart starts with one attempt. */
+    /**
+     * Returns the delivery history of a message, or a new one. A message that may have been delivered before a restart
+     * starts with one attempt.
+     */
     DeliveryState stateOf(StoredMessage stored) {
         DeliveryState message = histories.get(stored.offset());
         if (message == null) {
@@ -101,12 +110,18 @@ final class Redelivery {
         return message;
     }
 
-    /** Each group has at most one held message, and must not stop the others, so groups get the higher limit. */
+    /**
+     * Whether so many messages are held back that no new ones are read. A queue with groups has a higher limit: each
+     * group holds back at most one message, and failing groups must not stop the others.
+     */
     boolean isFull() {
         return held.size() >= (settings.hasGroups() ? MAX_HISTORIES : MAX_HELD);
     }
 
-    /** One interruption is usually a restart or a lost link. It counts only if the message has no attempt to spare. */
+    /**
+     * Whether a message may be crashing its consumers, and should be tried alone. A single interruption is usually a
+     * restart or a lost link, and is tolerated unless {@code max_deliveries} is 2 or less.
+     */
     boolean isSuspect(DeliveryState message) {
         int tolerated = settings.maxDeliveries() > 2 ? 1 : 0;
         return settings.maxDeliveries() > 0 && message.interruptions > tolerated;
@@ -117,8 +132,10 @@ final class Redelivery {
     }
 
     /**
-     * A lost connection counts, or a command that restarts its device would never end. It does not prove that the
-     * command is at fault, so after one such dead letter the attempts are slow until the device acknowledges again.
+     * Handles a command that was in flight when its device's connection closed. A lost connection counts as a failure,
+     * because a command that restarts its device would otherwise be delivered for ever. But a bad link has the same
+     * effect. So after one command has become a dead letter in this way, the group's retries are slowed down until the
+     * device acknowledges a message again.
      */
     void deviceDisconnected(Consumer device, DeliveryState message, CloseCause close) {
         if (close.isFailure()) {
@@ -147,8 +164,8 @@ final class Redelivery {
     }
 
     /**
-     * Excludes a device that has no filter for a command, because another SUBSCRIBE may follow. Returns false if that
-     * has lasted for {@code ack_timeout}, and the command becomes a dead letter.
+     * Holds back a command that matches none of the device's filters, because another SUBSCRIBE may follow. Once that
+     * has lasted for {@code ack_timeout}, the command becomes a dead letter, and the result is false.
      */
     boolean awaitFilter(Consumer device, DeliveryState message, String topic) {
         long now = loop.nanoTime();
@@ -171,8 +188,9 @@ final class Redelivery {
     }
 
     /**
-     * Counts a failure of the command that waits for a filter of this connection, unless further SUBSCRIBE packets may
-     * have been on their way. A sleeping device never stays for {@code ack_timeout}.
+     * Ends a command's wait for a matching filter, because the device's connection has ended. That counts as a failure,
+     * unless further SUBSCRIBE packets may still have been on their way. Without this count, the command would wait for
+     * ever for a sleeping device, which never stays connected for a whole {@code ack_timeout}.
      */
     void stopAwaitingFilter(Consumer device, CloseCause close) {
         DeliveryState message = held.of(device.group());
@@ -198,7 +216,9 @@ final class Redelivery {
         }
     }
 
-    /** No other consumer can take the message, so this counts as a rejection. */
+    /**
+     * Handles a command that its device cannot receive. No other consumer can take it, so this counts as a rejection.
+     */
     void deviceCannotReceive(Consumer device, DeliveryState message, OfferResult reason) {
         String event = reason == OfferResult.TOO_LARGE
                 ? "has a Maximum Packet Size below its size"
@@ -208,7 +228,8 @@ final class Redelivery {
 
     void timedOut(Consumer consumer, Consumer.Timeout timeout) {
         for (DeliveryState message : timeout.failed()) {
-            // A device that loses its link looks the same, and that is normal.
+            // The timeout of a group's consumer is not reported as a retry, because a device that has merely lost its
+            // link causes one too.
             failed(consumer, message, "did not acknowledge it in time", consumer.group() == null);
         }
         for (DeliveryState message : timeout.blocked()) {
@@ -249,10 +270,10 @@ final class Redelivery {
     /**
      * Requeues the messages of a consumer that has disconnected, any of which may have crashed it.
      *
-     * @param alone whether it can have been working on only one message
+     * @param alone whether the consumer had only one message, so that this message must be the cause if any is
      */
     void disconnected(Consumer consumer, List<DeliveryState> messages, boolean alone) {
-        // An open poll takes each at once, so they must return in their stored order.
+        // Requeue the messages in their stored order, because a pending poll dispatches each one as soon as it is back.
         for (DeliveryState message : inStoredOrder(messages)) {
             if (!alone) {
                 message.interruptions++;
@@ -267,7 +288,10 @@ final class Redelivery {
         }
     }
 
-    /** The message keeps its position the first time, and is delayed afterwards so that it blocks no others. */
+    /**
+     * Requeues the oldest message of a consumer that has disconnected. The first time, it keeps its position in the
+     * queue. After that it may be delayed, so that it does not block other messages.
+     */
     private void requeueOldest(Consumer consumer, DeliveryState message, boolean alone) {
         if (countsAsFailure(consumer, message)) {
             message.unprovenFailures++;
@@ -297,7 +321,10 @@ final class Redelivery {
         }
     }
 
-    /** For a consumer that has unsubscribed, or a device that was stuck on an earlier message. */
+    /**
+     * Requeues messages without counting a failure. This is for a consumer that has unsubscribed, or a device that was
+     * stuck on an earlier message.
+     */
     void requeueWithoutFailure(List<DeliveryState> messages) {
         inStoredOrder(messages).forEach(this::requeue);
     }
@@ -317,8 +344,10 @@ final class Redelivery {
     }
 
     /**
-     * Records a consumer's failure. A repeated one counts only after all other consumers have failed too, or had time
-     * to. One broken worker then cannot exhaust a message for which healthy ones have no room yet.
+     * Records that a delivery has failed at this consumer, and returns whether that counts towards
+     * {@code max_deliveries}. A repeated failure at the same client counts only after all other consumers have failed
+     * too, or have had time to try. One broken worker then cannot use up the attempts of a message while the healthy
+     * workers have no room for it.
      */
     private boolean countsAsFailure(Consumer consumer, DeliveryState message) {
         if (!message.failedClients.contains(consumer.clientId())) {
@@ -350,7 +379,10 @@ final class Redelivery {
         report(message, "it exceeds the Maximum Packet Size of " + consumer.clientId());
     }
 
-    /** Keeps a message that no consumer has accepted. In the store, it would come back at once if any has room. */
+    /**
+     * Handles a message that no consumer has accepted. If an unsuitable consumer has room, the message is held here,
+     * because the store would hand it out again at once. Otherwise it returns to the store.
+     */
     void notAccepted(DeliveryState message) {
         if (consumers.hasRoom(message.group, Consumers.ANY)) {
             hold(message);
@@ -365,8 +397,9 @@ final class Redelivery {
     }
 
     /**
-     * Settles a message that was acknowledged after its timeout. If it is in flight again, that happens when the new
-     * delivery ends, so that its group waits for that consumer.
+     * Settles a message that was acknowledged after its timeout. If the message is in flight again, it is settled only
+     * when that delivery ends, so that the next message of its group is not sent while a consumer still works on this
+     * one.
      */
     void acknowledgedLate(long offset) {
         DeliveryState message = histories.get(offset);
@@ -401,7 +434,7 @@ final class Redelivery {
         return message != null && held.remove(message) && cancel(message);
     }
 
-    /** The deliveries of a message that is not in flight. */
+    /** How often a message that is not in flight has been delivered. */
     int attemptsOf(long offset) {
         DeliveryState message = histories.get(offset);
         return message == null ? 0 : message.attempts;
@@ -414,7 +447,10 @@ final class Redelivery {
         return message.acknowledged;
     }
 
-    /** Settles a message that was acknowledged late, or dead-letters one that has failed too often. */
+    /**
+     * Settles a message that was acknowledged late, or dead-letters one that has failed too often. Returns whether it
+     * did either.
+     */
     boolean finishIfDone(DeliveryState message, String lastFailure) {
         if (settleIfAcknowledged(message)) {
             return true;
@@ -514,7 +550,7 @@ final class Redelivery {
             if (now - retry.message().retryAtNanos < 2 * MAX_BACK_OFF) {
                 return now - retry.firstNanos() < MAX_WAIT_FOR_OTHERS ? null : retry.cause();
             }
-            // The store has dropped it, or it has no consumer any more.
+            // This retry is long overdue, so the store has dropped the message, or it has no consumer any more.
             all.remove();
         }
         return null;

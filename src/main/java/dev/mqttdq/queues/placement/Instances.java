@@ -24,7 +24,10 @@ public interface Instances {
     /** Whether all instances have one registry, and queues move between them with their data. */
     boolean shareStorage();
 
-    /** Identifies the queues of a shared registry to which this instance's listener routes, wherever they run. */
+    /**
+     * Identifies the queues of the shared registry for which this instance's listener accepts publishes, whichever
+     * instance runs them.
+     */
     default List<String> routedQueues() {
         return List.of();
     }
@@ -42,7 +45,10 @@ public interface Instances {
         return null;
     }
 
-    /** The same for a bridge. Only with shared storage do bridges have owners. */
+    /**
+     * The listener of the peer that owns a bridge; null unless a peer owns it and accepts connections. Bridges have
+     * owners only with shared storage.
+     */
     default @Nullable PeerListenerEndpoint listenerOfOwner(BridgeSettings bridge) {
         return null;
     }
@@ -94,7 +100,11 @@ public interface Instances {
     record Request(
             String method, String path, @Nullable String contentType, byte[] body, String user, List<String> roles) {}
 
-    /** @param messageId of the message that the request has stored, if any */
+    /**
+     * A peer's response to a {@link Request}.
+     *
+     * @param messageId the ID of the message that the request has stored; null if it stored none
+     */
     record Response(
             int status,
             String contentType,

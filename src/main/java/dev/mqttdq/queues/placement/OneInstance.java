@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** The disk engine's view: an instance has its own queues, and knows of no others. */
+/** The {@link Instances} of the disk engine, where an instance owns all its queues and knows of no others. */
 public class OneInstance implements Instances {
 
     @Override

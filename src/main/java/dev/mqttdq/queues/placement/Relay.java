@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Relays a peer's messages to one local consumer, over a dedicated connection with that consumer's subscription and
- * limits. The peer sees an ordinary consumer and alone provides the queue's guarantees: each acknowledgement is
- * forwarded, and the connection closes with the consumer.
+ * limits. The peer sees an ordinary consumer, and remains solely responsible for the queue's guarantees: each
+ * acknowledgement is forwarded, and the connection closes with the consumer.
  *
  * <p>Messages for which the consumer has no room are buffered, bounded by its window and in bytes. They are discarded
  * on a disconnect, because the peer still has them. Confined to its loop, which runs on the connection's thread.
@@ -120,7 +120,10 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         end(CloseCause.NORMAL);
     }
 
-    /** The peer redelivers unacknowledged messages to others. */
+    /**
+     * Closes the connection, and reports the cause to the peer. The peer redelivers the unacknowledged messages to
+     * other consumers.
+     */
     public void end(CloseCause cause) {
         loop.execute(() -> {
             ended = true;
@@ -144,7 +147,8 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
             if (current == null) {
                 end();
             } else {
-                // After a failure, the close redelivers the messages all the same.
+                // A failed UNSUBSCRIBE needs no handling: closing the connection makes the peer redeliver the messages
+                // too.
                 current.unsubscribe(List.of(topic.topic()), failure -> drained.thenRun(this::end));
             }
         });
@@ -154,7 +158,10 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         loop.execute(this::sendFilters);
     }
 
-    /** At the peer, a relay's plain filters only restrict its subscription to the queue. */
+    /**
+     * Tells the peer the consumer's current filters, as ordinary subscriptions. At the peer, these only restrict the
+     * relay's subscription to the queue.
+     */
     private void sendFilters() {
         SubscribingConnection connection = current;
         if (connection == null) {
@@ -168,7 +175,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
         }
         List<String> removed =
                 filters.stream().filter(filter -> !wanted.contains(filter)).toList();
-        // One at a time, because together they could exceed the peer's packet size.
+        // Unsubscribe one filter per packet, because together they could exceed the peer's packet size limit.
         removed.forEach(filter -> connection.unsubscribe(List.of(filter), failure -> {}));
         filters = wanted;
     }
@@ -210,13 +217,15 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     @Override
     public void disconnected(RemoteException reason) {
         if (reason.code() == ReasonCodes.SESSION_TAKEN_OVER) {
-            // A reconnect would take the group back from the device's new connection.
+            // Another connection has taken over this device's group at the peer. Do not reconnect, because that would
+            // take the group back from the device's new connection.
             consumer.displace();
             end();
             return;
         }
         if (reason.code() == ReasonCodes.IMPLEMENTATION_SPECIFIC_ERROR && inflight > 0) {
-            // The unacknowledged messages also fill the consumer's own connection, so a new relay would not help.
+            // The peer disconnected the relay because of timed-out messages. Those also fill the window of the
+            // consumer's own connection, so a new relay would not help; disconnect the consumer instead.
             consumer.disconnectAfterTimeouts();
             end();
             return;
@@ -237,7 +246,7 @@ public final class Relay implements ConnectionListener<SubscribingConnection>, M
     @Override
     public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
         long now = InstantSource.system().millis();
-        // A skipped message has no payload and must not be consumed.
+        // Reject each message whose payload our client skipped. It cannot be delivered, and must not count as consumed.
         publishes.stream()
                 .filter(publish -> publish.skipped() != null)
                 .forEach(publish -> connection.respond(publish.packetId(), ReasonCodes.FIRST_ERROR));

@@ -5,8 +5,9 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What a {@link Relay} tells the queue's owner about its consumer, as the bits of its Subscription Identifier. Bit 0 is
- * No Local, because our client always sets the option itself. Bits 1 to 3 are the scopes that the ACL denies.
+ * What a {@link Relay} tells the queue's owner about its consumer, encoded in the bits of the relay's Subscription
+ * Identifier. Bit 0 is the consumer's No Local option. It cannot be sent as the real subscription option, because our
+ * MQTT client always sets that. Bits 1 to 3 are the scopes that the ACL denies.
  */
 public record RelayOptions(boolean noLocal, Set<Scope> scopes) {
 

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 /** Opens this instance's relays, counts their sockets, and reports those that keep failing. Thread-safe. */
 public final class Relays implements RuntimeWarnings {
 
-    /** Several attempts fit into this time, so a single disconnect is not reported. */
+    /**
+     * A relay is reported after it has been failing for this long. Several reconnect attempts fit into this time, so a
+     * single disconnect is not reported.
+     */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(10);
 
     private static final int MAX_REPORTED_QUEUES = 5;
@@ -61,12 +64,14 @@ public final class Relays implements RuntimeWarnings {
         return new Relay(endpoint, username, consumer, this, network, nanoTime);
     }
 
-    /** The connection ID of the client for which a peer's relay has this user name. */
+    /** Extracts the relayed client's connection ID from the user name of a peer's relay. */
     public static String connectionIdOf(String username) {
         return username.substring(username.lastIndexOf('/') + 1);
     }
 
-    /** The user name of that client; null if it is anonymous. */
+    /**
+     * Extracts the relayed client's user name from the user name of a peer's relay; null if that client is anonymous.
+     */
     public static @Nullable String userOf(String username) {
         String[] parts = username.split("/", -1);
         String user = parts[parts.length - 2];
@@ -78,7 +83,10 @@ public final class Relays implements RuntimeWarnings {
         return logs.computeIfAbsent(peer, any -> new ConnectionLog("Queue relay", nanoTime));
     }
 
-    /** Makes new relays wait while they would take the file descriptors of the store. */
+    /**
+     * Sets the check that a relay makes before it opens a socket. While the check fails, new relays wait, so that they
+     * do not use up the file descriptors that the store needs.
+     */
     public void connectOnlyIf(BooleanSupplier hasFreeDescriptor) {
         this.hasFreeDescriptor = hasFreeDescriptor;
     }
@@ -112,7 +120,10 @@ public final class Relays implements RuntimeWarnings {
         failuresAt(relay.peer()).remove(relay);
     }
 
-    /** A dead peer must not slow the reconnects to another. */
+    /**
+     * The number of failing relays to one peer, which sets their reconnect back-off. It is counted per peer, so that a
+     * dead peer does not slow the reconnects to another.
+     */
     int failing(ServerAddress peer) {
         return failuresAt(peer).size();
     }

@@ -23,9 +23,14 @@ public final class TransferCursor {
         return store.find(message -> true, MAX_BATCH_MESSAGES, next).found();
     }
 
-    /** @param accepted whether the receiver stored the message at an index of the batch */
+    /**
+     * Moves past a batch that the receiver has answered, and deletes the messages that it stored.
+     *
+     * @param accepted tests whether the receiver stored the message at an index of the batch
+     */
     public void settle(StoredMessages store, List<Found> batch, IntPredicate accepted) {
-        // First, so that a failing disk does not make the receiver store the batch again at every retry.
+        // Advance before deleting. If the delete fails on a bad disk, a retry must not send the batch to the receiver
+        // again.
         Place last = batch.get(batch.size() - 1).place();
         next = new Place(last.partition(), last.offset() + 1);
         store.delete(IntStream.range(0, batch.size())

@@ -18,13 +18,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a queue takes from the rest of the configuration.
+ * The settings that a queue takes from outside its own definition.
  *
- * @param source null if the queue cannot subscribe at the remote that it names
- * @param instance this instance, alone or in a share group
+ * @param source the broker or listener from which the queue receives; null if the queue cannot subscribe at the remote
+ *     that it names
+ * @param instance this instance's node name, and its share group in a cluster
  * @param publisher the properties that identify a message's publisher
  * @param problem what is wrong with the source of a queue that was created at runtime
- * @param written what the file says about its retention
+ * @param written which retention settings the configuration file states explicitly for this queue
  */
 public record CommonQueueSettings(
         @Nullable BrokerSettings source,
@@ -34,7 +35,8 @@ public record CommonQueueSettings(
         Retention.Written written) {
 
     public CommonQueueSettings {
-        // A queue reconnects when these settings change, and it never publishes to its source.
+        // Keep only the settings that matter for subscribing. A queue never publishes to its source, and would
+        // otherwise reconnect when a setting for publishing changes.
         source = source == null ? null : source.forSubscribing();
     }
 
@@ -71,7 +73,8 @@ public record CommonQueueSettings(
     public LocalSubscription subscription(QueueDefinition definition, SessionStore sessions) {
         Selection wanted = Selection.of(definition.settings().topicFilter());
         if (source == null || source.isListener() || !definition.settings().hasSource()) {
-            // Without a source, the listener routes nothing to the queue, which still delivers its backlog.
+            // This also covers a queue without a source. The listener routes nothing to it, but it still delivers its
+            // backlog.
             return LocalSubscription.ofListener(
                     ListenerSources.nameOfQueue(definition.name()), BrokerReferences.LISTENER, wanted);
         }

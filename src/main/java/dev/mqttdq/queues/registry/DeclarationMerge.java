@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * queue that is declared later becomes a declared one. If the configuration has another filter or last-value flag than
  * the existing queue of that name, the queue stays unchanged, and {@link #conflicts} reports it.
  *
- * <p>A declared filter with {@link SitePlaceholders} follows the site when that is renamed or copied.
+ * <p>As an exception, a filter that is declared with {@link SitePlaceholders} does change when the site is renamed or
+ * copied, so that it contains the site's new name or ID.
  */
 final class DeclarationMerge {
 
@@ -80,7 +81,8 @@ final class DeclarationMerge {
 
     /** The wanted settings, or the current ones if the existing queue cannot be changed to them. */
     private MessageQueueSettings applicable(MessageQueueSettings wanted, MessageQueueSettings current) {
-        // Without a source, the filter selects no messages.
+        // A changed filter is allowed if the queue had or will have no source, because the filter then selects no
+        // messages.
         boolean filterFits =
                 current.topicFilter().equals(wanted.topicFilter()) || !current.hasSource() || !wanted.hasSource();
         if (filterFits && current.lastValue() == wanted.lastValue()) {
@@ -109,7 +111,10 @@ final class DeclarationMerge {
         return current;
     }
 
-    /** Any site name matches, because a site that was copied twice no longer knows its original name. */
+    /**
+     * Whether the filter is what the template yields for some site. Any name or ID is accepted in place of the
+     * placeholders, because a site that was copied twice no longer knows its original name.
+     */
     private static boolean isOfAnySite(String filter, String template) {
         String[] literals = template.replace(SitePlaceholders.SITE_ID, SitePlaceholders.NODE)
                 .split(Pattern.quote(SitePlaceholders.NODE), -1);

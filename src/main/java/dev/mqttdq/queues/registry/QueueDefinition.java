@@ -22,7 +22,10 @@ public record QueueDefinition(MessageQueueSettings settings, String id, boolean 
         this(settings, id, declared, Stream.ofNullable(settings.renamedFrom()).toList());
     }
 
-    /** Another {@code renamed_from} replaces all former names. */
+    /**
+     * A copy with other settings. If their {@code renamed_from} differs from the present one, it replaces all former
+     * names.
+     */
     QueueDefinition with(MessageQueueSettings next, boolean nowDeclared) {
         if (Objects.equals(next.renamedFrom(), settings.renamedFrom())) {
             return new QueueDefinition(next, id, nowDeclared, formerNames);
@@ -44,7 +47,9 @@ public record QueueDefinition(MessageQueueSettings settings, String id, boolean 
         return new QueueDefinition(settings, id, declared, others);
     }
 
-    /** Whether {@code renamed_from} alone does not describe its former names. */
+    /**
+     * Whether the former names differ from what {@code renamed_from} implies, so that they must be stored separately.
+     */
     boolean hasNameHistory() {
         return !equals(new QueueDefinition(settings, id, declared));
     }

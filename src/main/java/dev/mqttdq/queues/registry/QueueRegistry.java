@@ -76,7 +76,8 @@ public final class QueueRegistry implements RuntimeWarnings {
         this.file = new RegistryFile(catalog, key);
         this.ids = ids;
         this.configured = configured;
-        // Instances of a newer version may be running the queues that this one cannot read.
+        // A damaged shared registry fails the start instead of being repaired. Instances of a newer version may be
+        // running the queues that this one cannot read.
         content = file.read(configured, file.isShared() ? null : damages);
         damages.forEach(damage -> log.error("{}", damage));
         onDisk = damages.isEmpty() ? content : Content.NONE;
@@ -160,7 +161,9 @@ public final class QueueRegistry implements RuntimeWarnings {
     /** Collects the queues of one {@link #createAll}. */
     public interface Additions {
         /**
-         * @param capacity why the process cannot hold a number of queues; empty if it can
+         * Adds one queue to the batch.
+         *
+         * @param capacity returns why the process cannot hold a given number of queues, or empty if it can
          * @throws QueueRefusedException if this queue is not allowed, which does not affect the others
          */
         void add(MessageQueueSettings settings, IntFunction<Optional<String>> capacity);
@@ -249,7 +252,8 @@ public final class QueueRegistry implements RuntimeWarnings {
     static QueueDefinition renamed(Map<String, QueueDefinition> queues, String name, String to) {
         QueueDefinition present = Objects.requireNonNull(queues.remove(name));
         QueueDefinition renamed = present.renamed(to);
-        // The subscriptions to a name follow the queue that had it last.
+        // Remove the old name from the former names of other queues. Subscriptions to a name belong to the queue that
+        // had it last.
         queues.replaceAll((key, other) -> other.withoutFormerName(name));
         queues.put(to, renamed);
         log.info("Queue {}: renamed to {}", name, to);
@@ -311,7 +315,10 @@ public final class QueueRegistry implements RuntimeWarnings {
         }
     }
 
-    /** Applies a configuration whose filters may name the site; see {@link Configuration#templates}. */
+    /**
+     * Like {@link #configured(MessageQueuesSettings)}, and also sets the filters as they are written, with their site
+     * placeholders; see {@link Configuration#templates}.
+     */
     public void configured(MessageQueuesSettings settings, Map<String, Object> written) {
         templates = written;
         configured(settings);
@@ -323,7 +330,8 @@ public final class QueueRegistry implements RuntimeWarnings {
      * @param agreed whether all instances have this configuration; until then, queues are only added
      */
     public boolean synchronize(boolean agreed) {
-        // Checked first, because the catalog may finish loading after the read.
+        // Check this before reading. If the catalog finishes loading only after the read, the registry is still
+        // incomplete.
         boolean complete = file.isCatalogLoaded();
         try {
             atomically(() -> {
@@ -440,7 +448,7 @@ public final class QueueRegistry implements RuntimeWarnings {
         save(new Content(next, content.options()));
     }
 
-    /** Writes first, so that a change that cannot be stored is not applied. */
+    /** Writes the content, and applies it only afterwards, so that a change that cannot be stored has no effect. */
     private void save(Content next) {
         file.write(next);
         saved(next);

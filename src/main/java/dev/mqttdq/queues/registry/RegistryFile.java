@@ -117,7 +117,10 @@ final class RegistryFile {
         return stored;
     }
 
-    /** A crash can leave additions that are already merged, perhaps with a new name or settings. */
+    /**
+     * The content of the main file, plus the additions that it does not have yet. They are matched by ID, because a
+     * crash can leave additions that are already merged, perhaps with a new name or new settings.
+     */
     private Content withAdditions(Content main) {
         Set<String> merged = ids(main.queues().values());
         SortedMap<String, QueueDefinition> queues = new TreeMap<>(main.queues());
@@ -130,8 +133,9 @@ final class RegistryFile {
     }
 
     /**
-     * An earlier release ignores the additions, and may have given the name of one to a new queue. Such entries get a
-     * file of their own, so that they are reported until they are restored.
+     * Reports the added queues that cannot run because another queue has their name. That can happen after a downgrade,
+     * because an earlier release ignores the file of additions. Such entries are saved in a file of their own, so that
+     * they are reported until the operator restores them.
      */
     private void reportStranded(MessageQueuesSettings configured, @Nullable List<String> damages) {
         String strandedKey = key + ".stranded";
@@ -275,7 +279,8 @@ final class RegistryFile {
         List<QueueDefinition> all =
                 Stream.concat(additions.stream(), created.stream()).toList();
         int count = next.queues().size();
-        // At this length, the additions have cost as many bytes as a merge.
+        // Beyond this number of additions, rewriting their file for each new queue has cost about as many bytes as
+        // merging them into the main file does.
         if (isShared() || count <= SMALL_QUEUES || all.size() > 2 * Math.sqrt(count)) {
             write(next);
             return;
@@ -285,7 +290,7 @@ final class RegistryFile {
         stored = next;
     }
 
-    /** Leaves everything in the main file. */
+    /** Merges the additions into the main file, and deletes their file. */
     void mergeAdditions() {
         if (!additions.isEmpty()) {
             write(stored);
@@ -298,7 +303,8 @@ final class RegistryFile {
         removed.retainAll(ids(stored.queues().values()));
         removed.removeAll(ids(next.queues().values()));
         if (!removed.isEmpty()) {
-            // Otherwise a crash could bring a deleted queue back. The next write fsyncs the removal of the additions.
+            // A queue that is being deleted is among the additions. Merge those first, or a crash could bring the queue
+            // back from their file. The write below then also makes the removal of that file durable.
             mergeAdditions();
         }
         replace(encode(next.options(), next.queues().values()));

@@ -5,20 +5,27 @@ import dev.mqttdq.config.binding.SettingsTree;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import java.time.Duration;
 
-/** What happens to a message that outlives {@code data_retention_period}. One that nobody wrote deletes nothing. */
+/**
+ * What happens to a message that is older than {@code data_retention_period}. If the operator has left both that period
+ * and {@code dead_letter_limits} at their defaults, no message is deleted.
+ */
 public enum Retention {
     DELETES,
     DEAD_LETTERS,
-    /** A last value is the current one however old it is. It becomes a dead letter only if the key index is full. */
+    /**
+     * The message stays, because in a last-value queue it is the current value however old it is. It becomes a dead
+     * letter only if the key index is full.
+     */
     ONLY_IF_INDEX_IS_FULL;
 
     private static final Duration DEFAULT_PERIOD = Duration.ofDays(7);
 
     /**
-     * The registry stores values, but not whether they are defaults. Only the configuration can tell that.
+     * Which retention settings the configuration file states explicitly, although they equal the defaults. The registry
+     * stores only values, so it cannot tell an explicit value from a default.
      *
-     * @param defaultPeriod whether the file writes a retention of exactly seven days
-     * @param noDeadLetters whether it writes {@code dead_letter_limits = false}
+     * @param defaultPeriod whether the file sets {@code data_retention_period} to exactly the default of seven days
+     * @param noDeadLetters whether the file sets {@code dead_letter_limits = false}
      */
     public record Written(boolean defaultPeriod, boolean noDeadLetters) {
 
