@@ -97,10 +97,7 @@ class ClusterConfiguration {
         if (!engine.ownership().isShared()) {
             return new OneInstance();
         }
-        SharedQueuePeers peers =
-                new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
-        properties.addListener((before, after, diff) -> peers.refresh());
-        return peers;
+        return new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
     }
 
     /** Everybody who wants the bridges of all instances gets them from here. */

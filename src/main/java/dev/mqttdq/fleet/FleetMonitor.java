@@ -2,8 +2,7 @@ package dev.mqttdq.fleet;
 
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ActiveConfiguration;
-import dev.mqttdq.config.reload.ConfigurationDiff;
-import dev.mqttdq.config.reload.ConfigurationListener;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.engine.Engine;
@@ -13,11 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /** Runs a {@link FleetSubscriber} while {@code fleet.source} is set, and replaces it when its settings change. */
 @Component
-final class FleetMonitor implements Fleet, SmartLifecycle, ConfigurationListener {
+final class FleetMonitor implements Fleet, SmartLifecycle {
 
     private final ActiveConfiguration configurations;
     private final Engine engine;
@@ -32,7 +32,6 @@ final class FleetMonitor implements Fleet, SmartLifecycle, ConfigurationListener
         this.engine = engine;
         this.network = network;
         this.nanoTime = nanoTime;
-        configurations.addListener(this);
     }
 
     @Override
@@ -63,8 +62,10 @@ final class FleetMonitor implements Fleet, SmartLifecycle, ConfigurationListener
         return running;
     }
 
-    @Override
-    public synchronized void configurationChanged(Configuration before, Configuration after, ConfigurationDiff diff) {
+    @EventListener
+    synchronized void configurationChanged(ConfigurationChangedEvent event) {
+        Configuration before = event.before();
+        Configuration after = event.after();
         if (!before.fleet().equals(after.fleet()) || !Objects.equals(source(before), source(after))) {
             replace(after);
         }

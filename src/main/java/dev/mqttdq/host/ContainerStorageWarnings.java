@@ -3,6 +3,7 @@ package dev.mqttdq.host;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ActiveConfiguration;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
@@ -30,8 +32,13 @@ final class ContainerStorageWarnings implements RuntimeWarnings {
 
     ContainerStorageWarnings(ActiveConfiguration configurations, Environment environment) {
         this.environment = environment;
-        configurations.addListener((before, after, diff) -> check(after));
+
         check(configurations.current());
+    }
+
+    @EventListener
+    void configurationChanged(ConfigurationChangedEvent event) {
+        check(event.after());
     }
 
     @Override

@@ -20,7 +20,7 @@ class TrafficConfiguration {
                 bridges::tap, () -> alwaysCounted(configurations.current()), nanoTime, InstantSource.system());
         // Before the bridges start, so that their first messages count.
         monitor.refresh();
-        configurations.addListener((before, after, diff) -> monitor.refresh());
+
         return monitor;
     }
 

@@ -2,6 +2,7 @@ package dev.mqttdq.traffic;
 
 import dev.mqttdq.bridge.DeliveryTap;
 import dev.mqttdq.bridge.UnknownBridgeException;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.response.TopicCounts;
@@ -19,6 +20,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
@@ -141,6 +143,7 @@ public final class TrafficMonitor implements DataPath {
 
     /** Attaches the permanent counters, and detaches the observers that are no longer used. */
     @Scheduled(fixedDelay = 5_000)
+    @EventListener(ConfigurationChangedEvent.class)
     public synchronized void refresh() {
         for (String bridge : alwaysCounted.get()) {
             try {

@@ -1,6 +1,7 @@
 package dev.mqttdq.verify;
 
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.message.Printable;
@@ -26,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
 /**
@@ -61,11 +63,13 @@ final class Canary implements SmartLifecycle {
         latencies = MultiGauge.builder("mqtt_dq_canary_latency_seconds")
                 .description("End-to-end latency of the last verified canary message")
                 .register(meters);
-        properties.addListener((before, after, diff) -> {
-            if (!before.canary().equals(after.canary())) {
-                reschedule();
-            }
-        });
+    }
+
+    @EventListener
+    void configurationChanged(ConfigurationChangedEvent event) {
+        if (!event.before().canary().equals(event.after().canary())) {
+            reschedule();
+        }
     }
 
     @Override

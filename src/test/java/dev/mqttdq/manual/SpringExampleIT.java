@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.MqttDqApplication;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.testkit.Ports;
@@ -22,6 +23,8 @@ import org.slf4j.event.SubstituteLoggingEvent;
 import org.slf4j.helpers.SubstituteLogger;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.GenericApplicationContext;
 
 /** Runs the Java example of the page for Spring users. */
 @Tag("slow")
@@ -38,10 +41,13 @@ class SpringExampleIT {
     private final Queue<SubstituteLoggingEvent> logged = new ConcurrentLinkedQueue<>();
     private final Logger log = new EventRecordingLogger(new SubstituteLogger("example", logged, false), logged);
 
-    private BridgeSettings example(MqttDqProperties properties) {
-        BridgeSettings bridge = properties.getBridges().get("to-cloud");
-        properties.addListener((before, after, diff) -> log.info("Changed: {}", diff));
-        return bridge;
+    /** The bean that the page shows. It is no component, so the test registers it. */
+    final class Example {
+
+        @EventListener
+        void configurationChanged(ConfigurationChangedEvent event) {
+            log.info("Changed: {}", event.diff());
+        }
     }
 
     @Test
@@ -60,13 +66,15 @@ class SpringExampleIT {
         Path file = directory.resolve("bridges.conf");
         WholeFile.write(file, CONFIG.formatted(ports.get(2), ports.get(3), 1));
         try (ConfigurableApplicationContext service = new SpringApplicationBuilder(MqttDqApplication.class)
+                .initializers(
+                        context -> ((GenericApplicationContext) context).registerBean(Example.class, Example::new))
                 .run(
                         "--server.port=" + ports.get(0),
                         "--management.server.port=" + ports.get(1),
                         "--mqtt-dq.data-dir=" + directory.resolve("data"),
                         "--mqtt-dq.config-file=" + file)) {
             MqttDqProperties properties = service.getBean(MqttDqProperties.class);
-            BridgeSettings before = example(properties);
+            BridgeSettings before = properties.getBridges().get("to-cloud");
 
             WholeFile.write(file, CONFIG.formatted(ports.get(2), ports.get(3), 2));
 

@@ -4,6 +4,7 @@ import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.QueueNode;
+import dev.mqttdq.config.reload.ConfigurationChangedEvent;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ClusterSettings;
@@ -257,6 +258,7 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
     }
 
     /** Polls the peers now. */
+    @EventListener(ConfigurationChangedEvent.class)
     public void refresh() {
         loop.execute(polling::runSoon);
     }

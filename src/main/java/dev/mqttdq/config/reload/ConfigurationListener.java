@@ -4,7 +4,10 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
 import java.util.List;
 
-/** Applies a new configuration. */
+/**
+ * Takes part in a reload: it can reject a candidate, reserve resources for it, and report what it could not apply. A
+ * bean that only observes changes listens for {@link ConfigurationChangedEvent} instead.
+ */
 @FunctionalInterface
 public interface ConfigurationListener {
 

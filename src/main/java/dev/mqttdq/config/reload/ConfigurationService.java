@@ -42,9 +42,9 @@ import org.springframework.core.Ordered;
 
 /**
  * Fills {@link MqttDqProperties} at the start and on each {@link ReloadEvent}. A reload reads the newest version,
- * validates it, reserves its resources, saves it as the last good one, and then notifies each {@link
- * ConfigurationListener}. An invalid candidate changes nothing: the last good configuration stays active, and the
- * problems are reported until a valid one arrives.
+ * validates it, reserves its resources, saves it as the last good one, notifies each {@link ConfigurationListener},
+ * and then publishes a {@link ConfigurationChangedEvent}. An invalid candidate changes nothing: the last good
+ * configuration stays active, and the problems are reported until a valid one arrives.
  *
  * <p>All changes run on the service's single thread, {@code configuration}. Reading is thread-safe and never blocks.
  */
@@ -70,7 +70,11 @@ public final class ConfigurationService
     private final MqttDqProperties properties;
     private final AtomicBoolean reloadScheduled = new AtomicBoolean();
     /** Delivers refresh events directly to this service, until an application context replaces it. */
-    private volatile ApplicationEventPublisher events = event -> onApplicationEvent((ReloadEvent) event);
+    private volatile ApplicationEventPublisher events = event -> {
+        if (event instanceof ReloadEvent reload) {
+            onApplicationEvent(reload);
+        }
+    };
 
     private volatile boolean holdClusterMode;
     private volatile boolean saving;
@@ -425,7 +429,7 @@ public final class ConfigurationService
                 .forEach(log::info);
         List<Problem> failures = new ArrayList<>();
         for (ConfigurationListener listener : properties.listeners()) {
-            try {
+            recordingFailure(failures, () -> {
                 listener.configurationChanged(before, loaded, diff);
                 List<Problem> waiting = listener.notInEffect(diff);
                 if (!waiting.isEmpty()) {
@@ -435,14 +439,22 @@ public final class ConfigurationService
                             Problem.lines(waiting));
                     failures.addAll(waiting);
                 }
-            } catch (RuntimeException | Error e) {
-                log.error("Cannot apply configuration generation {}", state().generation(), e);
-                failures.add(new Problem("configuration", null, "could not be applied: " + e));
-            }
+            });
         }
+        recordingFailure(failures, () -> events.publishEvent(new ConfigurationChangedEvent(before, loaded, diff)));
         return failures.isEmpty()
                 ? state().lastReload()
                 : recordOutcome(now, Reload.Outcome.FAILED, List.copyOf(failures));
+    }
+
+    /** A listener that fails must not keep the others from applying the change. */
+    private void recordingFailure(List<Problem> failures, Runnable notification) {
+        try {
+            notification.run();
+        } catch (RuntimeException | Error e) {
+            log.error("Cannot apply configuration generation {}", state().generation(), e);
+            failures.add(new Problem("configuration", null, "could not be applied: " + e));
+        }
     }
 
     /** Reloads if the source has changed. Call it on this service's thread. */
