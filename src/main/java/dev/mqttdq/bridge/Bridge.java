@@ -31,9 +31,9 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.replay.Replays;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StorageException;
@@ -403,7 +403,7 @@ final class Bridge implements RunningUnit {
 
     @Override
     public void appendImported(ApplicationMessage message, AppendListener listener) {
-        append(message, Append.replayedKey(message.arrivedAtMillis()), listener);
+        append(message, new Origin.Replayed(message.arrivedAtMillis()).key(), listener);
     }
 
     @Override
@@ -413,9 +413,9 @@ final class Bridge implements RunningUnit {
                 unbatcher.resend(letter.message(), listener);
             } else if (letter.reason() == DropReason.CLOCK_STEP) {
                 // With its old stamp, it would expire again.
-                append(letter.arrivingNow(context.messageClock()), Append.RESENT, listener);
+                append(letter.arrivingNow(context.messageClock()), Origin.RESENT.key(), listener);
             } else {
-                append(letter.message(), Append.RESENT, listener);
+                append(letter.message(), Origin.RESENT.key(), listener);
             }
         });
     }

@@ -20,6 +20,7 @@ import dev.mqttdq.mqtt.client.SharedSubscriptionProbe;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.StorageException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -126,7 +127,7 @@ final class Receiver implements Intake {
     private @Nullable String deadlineKey(InboundPublish publish) {
         SourceDeadline proof = deadline;
         Moment earliest = proof == null ? null : proof.earliestArrival(publish);
-        return earliest == null ? null : earliest.toKey();
+        return earliest == null ? null : new Origin.Received(earliest).key();
     }
 
     @Override

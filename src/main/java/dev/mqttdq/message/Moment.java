@@ -3,7 +3,6 @@ package dev.mqttdq.message;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A point in time of one process, by both of its clocks. The monotonic clock stops while the machine is suspended, and
@@ -12,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param run identifies the process, because no clock proves how long a service was stopped
  */
 public record Moment(int run, long monotonicMillis, long systemMillis) {
-
-    private static final String KEY_PREFIX = "since ";
 
     public static Moment of(int run, long nanoTime, InstantSource systemClock) {
         return new Moment(run, TimeUnit.NANOSECONDS.toMillis(nanoTime), systemClock.millis());
@@ -30,19 +27,5 @@ public record Moment(int run, long monotonicMillis, long systemMillis) {
     /** Both must be of the same process. */
     public Duration ageAt(Moment now) {
         return Duration.ofMillis(Math.max(now.monotonicMillis - monotonicMillis, now.systemMillis - systemMillis));
-    }
-
-    /** The form in which it is stored, as the key of a message. */
-    public String toKey() {
-        return KEY_PREFIX + run + " " + monotonicMillis + " " + systemMillis;
-    }
-
-    /** Reverses {@link #toKey}; null for any other key. */
-    public static @Nullable Moment ofKey(@Nullable String key) {
-        if (key == null || !key.startsWith(KEY_PREFIX)) {
-            return null;
-        }
-        String[] fields = key.substring(KEY_PREFIX.length()).split(" ", 3);
-        return new Moment(Integer.parseInt(fields[0]), Long.parseLong(fields[1]), Long.parseLong(fields[2]));
     }
 }

@@ -5,8 +5,8 @@ import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
@@ -183,8 +183,9 @@ public final class DeliveredMessages {
 
     /** Keeps a message, unless it is itself a copy of an earlier one. */
     void add(StoredMessage delivered, DeliveryRecord how) {
-        boolean replayed = Append.isReplayed(delivered.key()) && !Append.isImported(delivered);
-        if (replayed || Append.isRestored(delivered.key())) {
+        // An imported message is sent like a replayed one, but is stored with its original arrival time.
+        boolean replayed = delivered.firstArrivalMillis() != delivered.message().arrivedAtMillis();
+        if (replayed || delivered.origin() instanceof Origin.Restored) {
             return;
         }
         if (!hasRoom) {

@@ -4,8 +4,8 @@ import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.replay.ReplayProgress.State;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.Origin;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -241,7 +241,7 @@ final class Replay {
                 target.append(
                         new ApplicationMessage(
                                 original.topic(), original.payload(), original.qos(), false, now, remaining),
-                        Append.replayedKey(original.arrivedAtMillis()),
+                        new Origin.Replayed(original.arrivedAtMillis()).key(),
                         AppendListener.of(written));
                 writes.add(written);
                 weight += original.weight();

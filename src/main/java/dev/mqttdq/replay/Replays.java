@@ -4,8 +4,8 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.mqtt.client.ClientRuntime;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.AppendListener;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StoredMessage;
@@ -109,7 +109,7 @@ public final class Replays {
     /** Receives each message that the remote has acknowledged. */
     public void published(StoredMessage message, DeliveryRecord how) {
         Replay replay = latest.get();
-        if (replay != null && Append.isReplayed(message.key())) {
+        if (replay != null && message.origin() instanceof Origin.Replayed) {
             replay.delivered(message.message());
         }
         kept.add(message, how);

@@ -8,16 +8,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param offset its position in the partition, growing by one with each message, never reused
  * @param key the key that it was appended with
+ * @param origin the meaning of that key for a bridge
  * @param recovered whether it comes from an orphaned queue that its bridge has adopted after sending newer messages
  */
 public record StoredMessage(
-        long offset, ApplicationMessage message, @Nullable String key, boolean recovered) {
+        long offset, ApplicationMessage message, @Nullable String key, Origin origin, boolean recovered) {
 
     public StoredMessage(long offset, ApplicationMessage message, @Nullable String key) {
-        this(offset, message, key, false);
+        this(offset, message, key, Origin.of(key), false);
     }
 
     public StoredMessage asRecovered() {
-        return new StoredMessage(offset, message, key, true);
+        return new StoredMessage(offset, message, key, origin, true);
+    }
+
+    /** When the message first reached the bridge, which for a replayed one is before it was stored. */
+    public long firstArrivalMillis() {
+        return origin instanceof Origin.Replayed replayed ? replayed.arrivedAtMillis() : message.arrivedAtMillis();
     }
 }

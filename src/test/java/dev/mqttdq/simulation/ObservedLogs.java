@@ -3,6 +3,7 @@ package dev.mqttdq.simulation;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.LogId;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.engine.LogStore;
@@ -183,16 +184,16 @@ final class ObservedLogs implements LogStore {
         if (name.equals("append") && !observed.deadLetters && alive.getAsBoolean()) {
             for (int i = 0; i < appended.size(); i++) {
                 Append append = (Append) ((List<?>) arguments[0]).get(i);
-                String key = append.key();
-                if (!Append.isReplayed(key)) {
+                Origin origin = Origin.of(append.key());
+                if (!(origin instanceof Origin.Replayed)) {
                     ledger.stamped(appended.get(i), append.message().arrivedAtMillis(), observed.isReceiver());
                 }
                 if (!append.message().retain()) {
                     ledger.storedWithoutRetainFlag(appended.get(i));
                 }
-                if (Append.isReplayed(key)) {
+                if (origin instanceof Origin.Replayed) {
                     ledger.replayed(appended.get(i));
-                } else if (Append.isRestored(key)) {
+                } else if (origin instanceof Origin.Restored) {
                     ledger.restored(appended.get(i));
                 }
             }

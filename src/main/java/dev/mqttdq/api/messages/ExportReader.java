@@ -5,7 +5,7 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
-import dev.mqttdq.store.Append;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.RecordSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -54,7 +54,7 @@ final class ExportReader {
     private static final String NOT_UTF_8 = "it is not UTF-8 text; save the file as UTF-8";
 
     /** As long as the longest key that the store adds to an imported message, with the ID of a batched stream. */
-    private static final String LONGEST_KEY = Append.replayedKey(Long.MIN_VALUE) + " ".repeat(40);
+    private static final String LONGEST_KEY = new Origin.Replayed(Long.MIN_VALUE).key() + " ".repeat(40);
 
     /** The line is no complete message of an export. */
     static final class InvalidLineException extends Exception {

@@ -6,7 +6,6 @@ import dev.mqttdq.api.messages.MessageQuery.Period;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.replay.DeliveredMessages;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
@@ -233,7 +232,7 @@ final class MessageSearch {
 
         private long arrivalOf(StoredMessage stored) {
             return switch (source.state) {
-                case WAITING -> Append.originalArrival(stored);
+                case WAITING -> stored.firstArrivalMillis();
                 case DEAD -> stored.message().arrivedAtMillis();
                 case DELIVERED -> DeliveredMessages.entry(stored).message().arrivedAtMillis();
             };

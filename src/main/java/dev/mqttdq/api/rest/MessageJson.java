@@ -5,17 +5,13 @@ import dev.mqttdq.egress.deadletter.DeadLetter;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Utf8;
 import dev.mqttdq.replay.DeliveredMessages;
 import dev.mqttdq.response.MessageView;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages.Found;
 import dev.mqttdq.store.catalog.MessageClock;
 import jakarta.servlet.http.HttpServletRequest;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CoderResult;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
@@ -48,7 +44,7 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
     /** A replayed message is stored with the time of the replay, and with the expiry that was left then. */
     private static ApplicationMessage asFirstReceived(StoredMessage stored) {
         ApplicationMessage message = stored.message();
-        long arrival = Append.originalArrival(stored);
+        long arrival = stored.firstArrivalMillis();
         Long expiry = message.properties().messageExpiry();
         if (expiry == null || arrival == message.arrivedAtMillis()) {
             return message.withArrival(arrival);
@@ -83,7 +79,7 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
         int limit = redacted ? 0 : maxPayloadBytes;
         boolean truncated = message.payload().length > limit;
         byte[] shown = truncated ? Arrays.copyOf(message.payload(), limit) : message.payload();
-        String text = text(shown, truncated);
+        String text = Utf8.text(message.payload(), shown.length);
         if (export && text != null && text.chars().anyMatch(MessageJson::needsLongEscape)) {
             text = null;
         }
@@ -128,14 +124,5 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
                 properties.responseTopic(),
                 redacted || correlation == null ? null : Base64.getEncoder().encodeToString(correlation),
                 redacted ? List.of() : properties.userProperties());
-    }
-
-    /**
-     * @param cut whether the last character may be incomplete, in which case it is omitted
-     */
-    private static @Nullable String text(byte[] bytes, boolean cut) {
-        CharBuffer text = CharBuffer.allocate(bytes.length);
-        CoderResult result = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, !cut);
-        return result.isError() ? null : text.flip().toString();
     }
 }

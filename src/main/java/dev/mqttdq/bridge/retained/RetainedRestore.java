@@ -11,18 +11,16 @@ import dev.mqttdq.ingress.session.IngressState.Presence;
 import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StoredMessage;
-import dev.mqttdq.store.StreamKeys;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and
@@ -212,13 +210,14 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             boolean includeOwn = lost != newSessionsAtRemote && others.stream().noneMatch(Progress::hasGap);
             newSessionsAtRemote = lost;
             // MQTT 3.1.1 hides which live messages were retained, so after a gap a copy may be newer than any of them.
-            ingress.requestRetained(new RetainedReplay.Request(key(), afterGap ? Append.RESENT : key(), includeOwn));
+            ingress.requestRetained(
+                    new RetainedReplay.Request(key(), afterGap ? Origin.RESENT.key() : key(), includeOwn));
         }
     }
 
     /** Changes with each outage of the remote. */
     private String key() {
-        return Append.RESTORED + run + " " + failedConnects.getAsLong();
+        return new Origin.Restored(run + " " + failedConnects.getAsLong()).key();
     }
 
     @Override
@@ -256,13 +255,13 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         RecentValues notRetained = new RecentValues(TOPICS_PER_PARTITION);
         return stored -> {
             ApplicationMessage message = stored.message();
-            if (Append.isReplayed(stored.key())) {
+            if (stored.origin() instanceof Origin.Replayed) {
                 return false;
             }
-            if (Append.isRestored(stored.key())) {
+            if (stored.origin() instanceof Origin.Restored restored) {
                 return notRetained.differs(message.topic(), message.payload())
                         || isCurrentAtRemote(message)
-                        || predatesOutage(StreamKeys.withoutStream(stored.key()));
+                        || predatesOutage(restored);
             }
             if (isActive() && message.retain()) {
                 notRetained.remove(message.topic());
@@ -274,7 +273,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     }
 
     /** The remote may have changed meanwhile, and another restore follows the outage. */
-    private boolean predatesOutage(@Nullable String key) {
-        return settings.restoreRetained() && !twoWay.names().isEmpty() && !key().equals(key);
+    private boolean predatesOutage(Origin.Restored copy) {
+        return settings.restoreRetained() && !twoWay.names().isEmpty() && !key().equals(copy.key());
     }
 }

@@ -1,6 +1,5 @@
 package dev.mqttdq.egress.feed;
 
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,7 +66,7 @@ final class ArrivalIntervals {
 
     /** Returns whether the message is held. Otherwise it is sent. */
     boolean hold(StoredMessage stored, long intervalMillis) {
-        if (Append.isReplayed(stored.key()) || Append.isResent(stored.key())) {
+        if (stored.origin().isOutOfOrder()) {
             return false;
         }
         String topic = stored.message().topic();

@@ -13,7 +13,6 @@ import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.ConnectionLog;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -35,13 +34,13 @@ public record ConnectorContext(
 
     /** When a message first reached the bridge, by the system clock. A resend or a restart does not change it. */
     public long arrivalMillis(StoredMessage stored) {
-        return AgeClock.originalTime(runtime.messageClock(), Append.originalArrival(stored));
+        return AgeClock.originalTime(runtime.messageClock(), stored.firstArrivalMillis());
     }
 
     /** The time since a message first reached the bridge, which for a replayed one is before it was stored. */
     public long ageMillis(StoredMessage stored) {
         InstantSource clock = runtime.messageClock();
-        return clock.millis() - AgeClock.corrected(clock, Append.originalArrival(stored));
+        return clock.millis() - AgeClock.corrected(clock, stored.firstArrivalMillis());
     }
 
     /** A message of the feed as it is forwarded, before the remote's limits apply. */

@@ -6,7 +6,6 @@ import dev.mqttdq.egress.flow.ReadAheadMemory;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.Settlement;
@@ -164,8 +163,8 @@ final class ParkedTopics {
     }
 
     private void recordIfReplacingNone(StoredMessage message) {
-        boolean isOld = Append.isReplayed(message.key()) || Append.isResent(message.key());
-        if (isOld || OrderKey.isSparkplug(message.message().topic())) {
+        if (message.origin().isOutOfOrder()
+                || OrderKey.isSparkplug(message.message().topic())) {
             replacingNone.add(message.offset());
         }
     }

@@ -12,8 +12,8 @@ import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.HeapShare;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.Settlement;
@@ -517,7 +517,9 @@ public final class PartitionFeed {
     private Duration retainedInterval(StoredMessage stored) {
         BridgeSettings bridge = settings.get();
         Profile profile = bridge.remote().profile();
-        if (profile == null || !bridge.retainsAtRemote(stored.message()) || Append.isReplayed(stored.key())) {
+        if (profile == null
+                || !bridge.retainsAtRemote(stored.message())
+                || stored.origin() instanceof Origin.Replayed) {
             return Duration.ZERO;
         }
         return profile.retainedTopicInterval();

@@ -1,7 +1,7 @@
 package dev.mqttdq.egress.feed;
 
 import dev.mqttdq.message.RecentTopics;
-import dev.mqttdq.store.Append;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.StoredMessage;
 
 /**
@@ -25,14 +25,14 @@ public final class RetainedOrder {
 
     /** Whether a message that is about to be sent may keep its retain flag. If so, it counts as sent. */
     public synchronized boolean admit(StoredMessage stored) {
-        if (Append.isReplayed(stored.key()) || (stored.recovered() && !complete)) {
+        if (stored.origin() instanceof Origin.Replayed || (stored.recovered() && !complete)) {
             return false;
         }
         String topic = stored.message().topic();
         long arrival = stored.message().arrivedAtMillis();
         if (arrival < newest.get(topic)) {
             // Any other message is in queue order, whatever the clocks of the instances that stored it say.
-            return !Append.isResent(stored.key()) && !stored.recovered();
+            return !(stored.origin() instanceof Origin.Resent) && !stored.recovered();
         }
         newest.put(topic, arrival);
         return true;

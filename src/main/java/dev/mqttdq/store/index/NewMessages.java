@@ -3,6 +3,7 @@ package dev.mqttdq.store.index;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.Append;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.engine.OffsetBitmap;
 import dev.mqttdq.store.engine.SettledOffsets;
 import java.time.InstantSource;
@@ -39,7 +40,7 @@ public final class NewMessages {
         forgetOld(firstOffset);
         long offset = firstOffset;
         for (Append append : appends) {
-            boolean isOld = Append.isReplayed(append.key()) || Append.isResent(append.key());
+            boolean isOld = Origin.of(append.key()).isOutOfOrder();
             if (!isOld && OrderKey.mayOvertake(append.message()) && settled.gaps() < MAX_GAPS) {
                 offsets.add(offset);
             }

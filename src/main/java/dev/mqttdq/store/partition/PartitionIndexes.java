@@ -8,6 +8,7 @@ import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.GroupBacklog;
 import dev.mqttdq.store.GroupQuery;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.StoredMessage;
@@ -404,9 +405,10 @@ final class PartitionIndexes {
             String key = ownKey;
             boolean resent = false;
             if (rules.use() == Use.LATEST_OF_BRIDGE) {
-                boolean isCopy = Append.isRestored(ownKey) || Append.isReplayed(ownKey);
+                Origin origin = Origin.of(ownKey);
+                boolean isCopy = origin instanceof Origin.Restored || origin instanceof Origin.Replayed;
                 key = isCopy ? null : message.topic();
-                resent = Append.isResent(ownKey);
+                resent = origin instanceof Origin.Resent;
             }
             ToIntFunction<ApplicationMessage> priority = rules.priority();
             return new MessageTag(

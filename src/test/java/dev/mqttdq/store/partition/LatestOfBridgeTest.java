@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
-import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSettings.Use;
 import dev.mqttdq.store.QueueFixture;
@@ -93,8 +93,8 @@ class LatestOfBridgeTest {
         try (QueueFixture queue = QueueFixture.open(directory, LATEST)) {
             queue.queue.dropOutdated(message -> QueueFixture.text(message).equals("outdated"));
             queue.append("newer");
-            queue.appendKeyed(Append.RESTORED, "outdated");
-            queue.appendKeyed(Append.RESTORED, "copy");
+            queue.appendKeyed(new Origin.Restored("").key(), "outdated");
+            queue.appendKeyed(new Origin.Restored("").key(), "copy");
 
             assertThat(texts(queue.take(2))).containsExactly("newer", "copy");
             assertThat(queue.settledSnapshot().messages()).isEqualTo(2);
@@ -106,8 +106,8 @@ class LatestOfBridgeTest {
     void aReplayedMessageNeitherReplacesNorIsReplaced() {
         try (QueueFixture queue = QueueFixture.open(directory, LATEST)) {
             queue.append("newer");
-            queue.appendKeyed(Append.replayedKey(1), "first");
-            queue.appendKeyed(Append.replayedKey(2), "second");
+            queue.appendKeyed(new Origin.Replayed(1).key(), "first");
+            queue.appendKeyed(new Origin.Replayed(2).key(), "second");
 
             assertThat(texts(queue.takeAll())).containsExactly("newer", "first", "second");
         }
@@ -119,13 +119,13 @@ class LatestOfBridgeTest {
                 new PartitionSettings(1 << 20, 1 << 30, true, PartitionSettings.Use.LATEST_OF_BRIDGE, QueueLimits.NONE);
         try (QueueFixture queue = QueueFixture.open(directory, latest)) {
             queue.append("newer");
-            queue.appendKeyed(Append.RESENT, "stale");
+            queue.appendKeyed(Origin.RESENT.key(), "stale");
             List<StoredMessage> due = queue.takeAll();
             assertThat(due).extracting(QueueFixture::text).containsExactly("newer");
 
             queue.publish(due);
-            queue.appendKeyed(Append.RESENT, "first");
-            queue.appendKeyed(Append.RESENT, "second");
+            queue.appendKeyed(Origin.RESENT.key(), "first");
+            queue.appendKeyed(Origin.RESENT.key(), "second");
             assertThat(queue.takeAll()).extracting(QueueFixture::text).containsExactly("second");
         }
     }
