@@ -23,16 +23,17 @@ public final class PemFiles {
 
     private static final int MAX_FILES = 2_000;
 
-    /** Matches the names that people, editors and package managers give to backup files. */
-    private static final Pattern SET_ASIDE =
-            Pattern.compile("(?i)[.#].*|.*~|.*[._-](disabled?|bak|backup|revoked)([._-].*|\\d*)"
-                    + "|.*(\\.|\\.(crt|pem|cer)[_-])(off|old|orig|saved?|expired|unused|tmp|temp|swp|part|new|rpm[a-z]+|(dpkg|ucf)-[a-z]+)[\\d._-]*"
-                    + "|.*\\.(crt|pem|cer)[._-]\\d[\\d._T-]*");
+    /** The names of certificate files: one of four extensions, or a hash from {@code openssl rehash}. */
+    private static final Pattern CERTIFICATE_NAME =
+            Pattern.compile("(?i)[^.].*\\.(crt|pem|cer|der)|\\p{XDigit}{8}\\.\\d+");
+
+    /** An operator who renames a file to {@code ca.revoked.crt} no longer trusts it. */
+    private static final Pattern DISABLED_NAME =
+            Pattern.compile("(?i)#.*|.*[._-](disabled?|bak|backup|revoked)[._-].*");
 
     private static final Pattern OTHER_PEM = Pattern.compile("-----BEGIN [A-Z0-9 ]*(KEY|CRL|REQUEST|PARAMETERS)-----");
     private static final Pattern SIGNING_REQUEST =
             Pattern.compile("-----BEGIN (NEW )?CERTIFICATE REQUEST-----[^-]*+-----END[A-Z ]*+-----");
-    private static final Pattern CERTIFICATE_NAME = Pattern.compile("(?i).*\\.(crt|pem|cer|der|\\d)");
 
     private PemFiles() {}
 
@@ -112,7 +113,11 @@ public final class PemFiles {
             }
             return List.of();
         }
-        if (SET_ASIDE.matcher(name).matches()) {
+        if (!CERTIFICATE_NAME.matcher(name).matches()) {
+            throw new IOException(
+                    "it is hidden, or its name does not end in .crt, .pem, .cer or .der; move it elsewhere, or rename it to trust it");
+        }
+        if (DISABLED_NAME.matcher(name).matches()) {
             throw new IOException(
                     "its name marks it as disabled or as a backup; move it elsewhere, or rename it to trust it");
         }

@@ -17,8 +17,12 @@ class PemFilesTest {
     @Test
     void skipsAndNamesTheFilesThatWereSetAside(@TempDir Path directory) throws IOException {
         Path trusted = Files.createDirectory(directory.resolve("trusted"));
-        List<String> active = List.of("ca.crt", "old-ca.pem", "ca-new.crt", "root.2026.crt", "1a2b3c4d.0", "plant");
+        List<String> active = List.of("ca.crt", "old-ca.pem", "ca-new.crt", "root.2026.crt", "1a2b3c4d.0", "PLANT.CER");
         List<String> aside = List.of(
+                "plant",
+                "ca.crt.1",
+                "ca.crt.retired",
+                ".ca.crt",
                 "ca.crt.disabled",
                 "ca.disabled.crt",
                 "ca.crt.BAK",
