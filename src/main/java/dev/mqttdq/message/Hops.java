@@ -31,8 +31,8 @@ public final class Hops {
     }
 
     /**
-     * Whether this site has forwarded a message with this content. Without a tag, as from releases before 0.5.0, it
-     * counts as such.
+     * Whether this site has forwarded a message with this content. A site without a tag counts as having done so:
+     * releases before 0.5.0 added no tag, and a backlog may still hold their messages.
      */
     public static boolean ledThrough(String site, MessageProperties properties, byte[] payload) {
         if (!properties.userProperties().contains(new UserProperty(SITE, site))) {

@@ -1,6 +1,5 @@
 package dev.mqttdq.cluster.view;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.mqttdq.queues.placement.PeerListenerEndpoint;
 import java.util.List;
 import java.util.Map;
@@ -33,16 +32,4 @@ public record QueueNode(
 
     /** Receives a batch of dead letters. */
     public static final String DEAD_LETTERS = PATH + "/dead-letters/BACKLOG";
-
-    /** An instance of 0.15.0 cannot read the response without this field, so a rolling upgrade needs it. */
-    @JsonProperty
-    List<String> leaving() {
-        return List.of();
-    }
-
-    /** See {@link #leaving}. */
-    @JsonProperty
-    List<String> outlines() {
-        return List.of();
-    }
 }
