@@ -22,8 +22,8 @@ public final class SettledOffsets {
     private static final byte LIST_VERSION = 1;
     private static final byte BITMAP_VERSION = 2;
 
-    /** Up to this many ranges are written as a list, which earlier releases can read during a rolling upgrade. */
-    private static final int MAX_LISTED = 16_384;
+    /** Up to this many ranges are written as a list, which is then smaller than the bitmaps with their headers. */
+    private static final int MAX_LISTED = 4;
 
     private static final int HEADER_BYTES = 9;
     private static final int RANGE_BYTES = 16;
