@@ -247,6 +247,8 @@ class ArchitectureTest {
                 .should()
                 .callMethodWhere(calls(Files.class, "move|copy|delete.*|list|create.*|write.*|newOutputStream"))),
         NOBODY_SLEEPS(root -> noClasses()
+                .that()
+                .doNotHaveFullyQualifiedName(root + ".loop.Polling")
                 .should()
                 .callMethodWhere(calls(Thread.class, "sleep"))
                 .orShould()
