@@ -125,7 +125,10 @@ public final class ServiceClient {
         return read(connect(method, path, Body.ofJson(body)));
     }
 
-    /** Uses {@link HttpClient}, because {@link HttpURLConnection} cannot send this method. */
+    /**
+     * Uses {@link HttpClient}, because {@link HttpURLConnection} cannot send this method. The other requests avoid that
+     * client, because starting it adds about half a second of processor time to a command.
+     */
     public JsonNode patch(String path, String body) {
         try {
             URI uri = URI.create(base + path);
