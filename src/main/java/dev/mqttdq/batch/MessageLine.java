@@ -7,8 +7,7 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.UserProperty;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
+import dev.mqttdq.message.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
@@ -86,10 +85,7 @@ record MessageLine(
         if (payload.length > SMALL_TEXT_BYTES && escaped > payload.length / 3) {
             return false;
         }
-        return !StandardCharsets.UTF_8
-                .newDecoder()
-                .decode(ByteBuffer.wrap(payload), CharBuffer.allocate(payload.length), true)
-                .isError();
+        return Utf8.isValid(payload);
     }
 
     /** @throws IllegalArgumentException if MQTT cannot carry it */

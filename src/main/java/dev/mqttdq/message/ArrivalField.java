@@ -3,9 +3,6 @@ package dev.mqttdq.message;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -186,15 +183,7 @@ public record ArrivalField(
                 return false;
             }
         }
-        // Decoding in pieces avoids a copy of twice the payload's size.
-        CharsetDecoder decoder = UTF_8.newDecoder();
-        ByteBuffer input = ByteBuffer.wrap(payload);
-        CharBuffer piece = CharBuffer.allocate(256);
-        CoderResult result;
-        do {
-            result = decoder.decode(input, piece.clear(), true);
-        } while (result.isOverflow());
-        return !result.isError();
+        return Utf8.isValid(payload);
     }
 
     private static String quoted(String text) {

@@ -4,7 +4,7 @@ package dev.mqttdq.message;
 public final class RecentTopics {
 
     /** What {@link #get} returns for an unknown topic; it cannot be stored. */
-    public static final long MISSING = LongTable.MISSING;
+    public static final long MISSING = 0;
 
     private final int topics;
     private LongTable current = new LongTable();
@@ -23,7 +23,7 @@ public final class RecentTopics {
 
     public void put(String topic, long value) {
         long hash = hash(topic);
-        if (current.size() == topics && current.get(hash) == MISSING) {
+        if (current.size == topics && current.get(hash) == MISSING) {
             previous = current;
             current = new LongTable();
         }
@@ -42,5 +42,50 @@ public final class RecentTopics {
             hash = (hash ^ topic.charAt(i)) * 0x100000001b3L;
         }
         return hash;
+    }
+
+    /** A hash table of {@code long} values, at 21 to 43 bytes per entry. Entries are never removed. */
+    private static final class LongTable {
+
+        /** Key and value in turn. */
+        private long[] slots = new long[2 * 16];
+
+        private int size;
+
+        long get(long key) {
+            return slots[indexOf(key) + 1];
+        }
+
+        void put(long key, long value) {
+            int index = indexOf(key);
+            if (slots[index + 1] == MISSING) {
+                size++;
+            }
+            slots[index] = key;
+            slots[index + 1] = value;
+            if (size > slots.length / 2 * 3 / 4) {
+                grow();
+            }
+        }
+
+        private int indexOf(long key) {
+            int mask = slots.length - 1;
+            int index = (Long.hashCode(key) << 1) & mask;
+            while (slots[index + 1] != MISSING && slots[index] != key) {
+                index = (index + 2) & mask;
+            }
+            return index;
+        }
+
+        private void grow() {
+            long[] old = slots;
+            slots = new long[2 * old.length];
+            size = 0;
+            for (int index = 0; index < old.length; index += 2) {
+                if (old[index + 1] != MISSING) {
+                    put(old[index], old[index + 1]);
+                }
+            }
+        }
     }
 }

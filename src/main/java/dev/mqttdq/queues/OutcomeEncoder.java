@@ -5,6 +5,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
+import dev.mqttdq.message.Utf8;
 import dev.mqttdq.queues.dispatch.DeliveryLog;
 import dev.mqttdq.queues.dispatch.Dispatcher;
 import dev.mqttdq.store.Departure;
@@ -12,10 +13,6 @@ import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.StoredMessages;
 import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -32,7 +29,6 @@ final class OutcomeEncoder {
     private final String queue;
     private final Dispatcher dispatcher;
     private final InstantSource clock;
-    private final CharsetDecoder utf8 = StandardCharsets.UTF_8.newDecoder();
 
     OutcomeEncoder(String queue, Dispatcher dispatcher, InstantSource clock) {
         this.queue = queue;
@@ -91,13 +87,11 @@ final class OutcomeEncoder {
     /** Text that is cut within a character stays text. */
     private void writePayload(JsonGenerator json, byte[] payload) {
         int length = Math.min(payload.length, PAYLOAD_BYTES);
-        CharBuffer text = CharBuffer.allocate(length);
-        if (utf8.reset()
-                .decode(ByteBuffer.wrap(payload, 0, length), text, length == payload.length)
-                .isError()) {
+        String text = Utf8.text(payload, length);
+        if (text == null) {
             json.writeBinaryProperty("payload_base64", Arrays.copyOf(payload, length));
         } else {
-            json.writeName("payload").writeString(text.array(), 0, text.position());
+            json.writeStringProperty("payload", text);
         }
         json.writeNumberProperty("payload_bytes", payload.length);
     }
