@@ -9,6 +9,7 @@ import dev.mqttdq.api.security.AuditLog;
 import dev.mqttdq.api.security.SecurityConfiguration;
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.Notice;
@@ -158,28 +159,32 @@ class ConfigurationController {
             InputStream body,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestParam(defaultValue = "false") boolean merge,
+            @RequestHeader(name = HttpHeaders.CONTENT_TYPE, required = false) @Nullable String contentType,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
             throws IOException {
         String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
         Optional<String> expected = expected(ifMatch);
-        return replace(text, dryRun, expected, merge ? Mode.MERGE : Mode.REPLACE);
+        return replace(text, writer.formatOf(contentType), dryRun, expected, merge ? Mode.MERGE : Mode.REPLACE);
     }
 
     /** Applies a JSON Merge Patch (RFC 7396). */
     @PatchMapping("/config")
     ResponseEntity<ChangeResult> patch(
             InputStream body,
+            @RequestHeader(name = HttpHeaders.CONTENT_TYPE, required = false) @Nullable String contentType,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch)
             throws IOException {
-        return replace(new String(body.readAllBytes(), StandardCharsets.UTF_8), dryRun, expected(ifMatch), Mode.PATCH);
+        String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        return replace(text, writer.formatOf(contentType), dryRun, expected(ifMatch), Mode.PATCH);
     }
 
-    private ResponseEntity<ChangeResult> replace(String text, boolean dryRun, Optional<String> expected, Mode mode) {
+    private ResponseEntity<ChangeResult> replace(
+            String text, ConfigFormat format, boolean dryRun, Optional<String> expected, Mode mode) {
         List<BridgeSnapshot> before = operations.bridges();
         Configuration active = configurations.current().configuration();
         ConfigurationWriter.Change change =
-                dryRun ? writer.preview(text, expected, mode) : writer.write(text, expected, mode);
+                dryRun ? writer.preview(text, format, expected, mode) : writer.write(text, format, expected, mode);
         ConfigurationDiff diff = change.diff();
         RequestContextHolder.currentRequestAttributes()
                 .setAttribute(AuditLog.WHAT, "(" + diff + ")", RequestAttributes.SCOPE_REQUEST);
@@ -247,7 +252,7 @@ class ConfigurationController {
             @PathVariable int version,
             @RequestParam(name = "dry_run", defaultValue = "false") boolean dryRun,
             @RequestHeader(name = HttpHeaders.IF_MATCH, required = false) @Nullable String ifMatch) {
-        return replace(text(version), dryRun, expected(ifMatch), Mode.RESTORE);
+        return replace(text(version), writer.formatOf(null), dryRun, expected(ifMatch), Mode.RESTORE);
     }
 
     private String text(int version) {

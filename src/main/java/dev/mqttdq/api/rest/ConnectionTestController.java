@@ -38,10 +38,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
@@ -91,11 +93,15 @@ class ConnectionTestController {
      */
     @PostMapping("/remotes/{remote}/test")
     ResponseEntity<TestResult> test(
-            @PathVariable String remote, @RequestParam(required = false) @Nullable String topic, InputStream body)
+            @PathVariable String remote,
+            @RequestParam(required = false) @Nullable String topic,
+            @RequestHeader(name = HttpHeaders.CONTENT_TYPE, required = false) @Nullable String contentType,
+            InputStream body)
             throws IOException {
         String text = new String(body.readAllBytes(), StandardCharsets.UTF_8);
-        Configuration configuration =
-                text.isBlank() ? configurations.current().configuration() : writer.candidateOf(text);
+        Configuration configuration = text.isBlank()
+                ? configurations.current().configuration()
+                : writer.candidateOf(text, writer.formatOf(contentType));
         BrokerSettings settings = configuration.remotes().get(remote);
         if (settings == null && remote.equals(BrokerSettings.LOCAL)) {
             settings = configuration.local();

@@ -1,7 +1,7 @@
 package dev.mqttdq.api.security;
 
 import dev.mqttdq.config.RuntimeWarnings;
-import dev.mqttdq.config.reload.AccountFiles;
+import dev.mqttdq.config.validation.AccountFiles;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.login.PasswordFileUsers;
 import dev.mqttdq.loop.SerialLoop;

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.edit;
 
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.InvalidConfigurationException;
@@ -38,6 +39,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -149,15 +151,14 @@ public final class ConfigurationWriter {
     /**
      * The effect that a text would have.
      *
-     * @param text HOCON, JSON or YAML
      * @param expected the caller's {@link #tag} or generation, for a conditional request
      * @throws InvalidConfigurationException with all problems
      * @throws ConflictException if that is outdated, or the file has a change that is not active
      */
-    public Change preview(String text, Optional<String> expected, Mode mode) {
+    public Change preview(String text, ConfigFormat format, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);
-            Candidate candidate = candidate(text, mode);
+            Candidate candidate = candidate(text, format, mode);
             protectPendingEdit(candidate, expected);
             return change(candidate);
         });
@@ -168,8 +169,8 @@ public final class ConfigurationWriter {
      *
      * @throws InvalidConfigurationException with all problems
      */
-    public Configuration candidateOf(String text) {
-        return serialized(() -> load(candidate(text, Mode.REPLACE).text()));
+    public Configuration candidateOf(String text, ConfigFormat format) {
+        return serialized(() -> load(candidate(text, format, Mode.REPLACE).text()));
     }
 
     /** What sets each setting that the file cannot change, by key. */
@@ -230,13 +231,13 @@ public final class ConfigurationWriter {
      *
      * @throws NotWritableException if there is no file, or it is read-only
      */
-    public Change write(String text, Optional<String> expected, Mode mode) {
+    public Change write(String text, ConfigFormat format, Optional<String> expected, Mode mode) {
         return serialized(() -> {
             check(expected);
             obstacle().ifPresent(obstacle -> {
                 throw new NotWritableException(obstacle);
             });
-            Candidate candidate = candidate(text, mode);
+            Candidate candidate = candidate(text, format, mode);
             Change change = change(candidate);
             // Checked again, because direct edits of the file are not serialized with this one.
             check(expected);
@@ -294,25 +295,22 @@ public final class ConfigurationWriter {
         return fingerprint.isEmpty() ? Long.toString(generation) : generation + "-" + fingerprint;
     }
 
+    /** The format of a request with this content type. It is that of the file unless the type names one. */
+    public ConfigFormat formatOf(@Nullable String contentType) {
+        return ConfigFormat.ofContentType(contentType).orElse(ConfigFormat.ofFile(name()));
+    }
+
     private String name() {
         return loader.configFile().map(ConfigFile::name).orElse("");
     }
 
-    private Candidate candidate(String text, Mode mode) {
+    private Candidate candidate(String text, ConfigFormat format, Mode mode) {
         CapacityRules.editProblem(fileText(), text, MemoryBudget.OF_PROCESS).ifPresent(cause -> {
             throw new InvalidConfigurationException(List.of(new Problem("configuration", null, cause)));
         });
-        Map<String, Object> tree;
-        boolean isVerbatim = true;
-        try {
-            tree = ConfigFileFormats.parse(name(), text);
-        } catch (InvalidConfigurationException e) {
-            // It may be of another format.
-            tree = ConfigFileFormats.parse("", text);
-            isVerbatim = false;
-        }
+        Map<String, Object> tree = ConfigFileFormats.parseRequest(format, text);
         boolean wasShown = tree.keySet().removeAll(SHOWN_ONLY);
-        isVerbatim &= !wasShown;
+        boolean isVerbatim = format == formatOf(null) && !wasShown;
         if (mode == Mode.PATCH) {
             return patched(tree);
         }

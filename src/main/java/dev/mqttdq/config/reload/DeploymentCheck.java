@@ -5,6 +5,7 @@ import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Notice;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.source.ConfigFileFormats;
+import dev.mqttdq.config.validation.AccountFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiFunction;

@@ -1,5 +1,6 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.InvalidConfigurationException;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.ParsedFile;
@@ -11,7 +12,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
@@ -22,10 +22,7 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.parser.ParserException;
 
-/**
- * Parses a configuration file as HOCON (which includes JSON) or YAML 1.1. A known file extension selects the format;
- * any other text is tried as HOCON first, then as YAML.
- */
+/** Parses and renders a configuration as HOCON (which includes JSON) or YAML 1.1. */
 public final class ConfigFileFormats {
 
     /** The same as the YAML parser's own limit. */
@@ -58,16 +55,31 @@ public final class ConfigFileFormats {
      * @throws InvalidConfigurationException if the text cannot be parsed
      */
     public static Map<String, Object> parse(String fileName, String text) {
+        boolean namesFormat = fileName.matches("(?i).*\\.(hocon|conf|json|ya?ml)");
+        String remedy = namesFormat ? "" : "; it was read as HOCON, so a YAML file needs the extension .yaml";
+        return parse(fileName, ConfigFormat.ofFile(fileName), text, remedy);
+    }
+
+    /** Like {@link #parse(String, String)}, for the body of a request. */
+    public static Map<String, Object> parseRequest(ConfigFormat format, String text) {
+        return parse(
+                "configuration",
+                format,
+                text,
+                "; it was read as " + format
+                        + ", and the Content-Type application/json, application/hocon or application/yaml selects the format");
+    }
+
+    /** @param remedy follows a syntax error, which may be due to the wrong format */
+    private static Map<String, Object> parse(String source, ConfigFormat format, String text, String remedy) {
         try {
             InputLimits.problem(text, MemoryBudget.OF_PROCESS).ifPresent(ConfigFileFormats::refuse);
             ForeignFormats.inLines(text).ifPresent(ConfigFileFormats::refuse);
-            Map<String, Object> tree =
-                    isYaml(fileName) ? checked(ConfigFileFormats::yaml, text) : hoconOrYaml(fileName, text);
+            Map<String, Object> tree = checked(format, text, remedy);
             ForeignFormats.inTree(tree).ifPresent(ConfigFileFormats::refuse);
             return tree;
         } catch (ConfigSyntaxException e) {
-            throw new InvalidConfigurationException(
-                    List.of(new Problem(fileName, null, String.valueOf(e.getMessage()))));
+            throw new InvalidConfigurationException(List.of(new Problem(source, null, String.valueOf(e.getMessage()))));
         }
     }
 
@@ -75,33 +87,13 @@ public final class ConfigFileFormats {
         throw new ConfigSyntaxException(cause);
     }
 
-    static Map<String, Object> hoconOrYaml(String fileName, String text) {
-        try {
-            return checked(HoconFormat::parse, text);
-        } catch (ConfigSyntaxException notHocon) {
-            if (fileName.toLowerCase(Locale.ROOT).matches(".*\\.(hocon|conf|json)")) {
-                throw notHocon;
-            }
-            try {
-                return checked(ConfigFileFormats::yaml, text);
-            } catch (ConfigSyntaxException notYaml) {
-                throw new ConfigSyntaxException("must be HOCON or YAML. As HOCON: " + notHocon.getMessage()
-                        + "; as YAML: " + notYaml.getMessage());
-            }
-        }
-    }
-
     public static String render(String fileName, Map<String, Object> tree) {
-        if (!isYaml(fileName)) {
+        if (ConfigFormat.ofFile(fileName) == ConfigFormat.HOCON) {
             return HoconFormat.render(tree, fileName.toLowerCase(Locale.ROOT).endsWith(".json"));
         }
         DumperOptions options = new DumperOptions();
         options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
         return new Yaml(options).dump(tree);
-    }
-
-    private static boolean isYaml(String fileName) {
-        return fileName.toLowerCase(Locale.ROOT).matches(".*\\.ya?ml");
     }
 
     private static Map<String, Object> yaml(String text) {
@@ -173,15 +165,18 @@ public final class ConfigFileFormats {
 
     /** Whether a file of this name can be HOCON with comments. */
     public static boolean mayBeHocon(String fileName) {
-        return !isYaml(fileName) && !fileName.toLowerCase(Locale.ROOT).endsWith(".json");
+        return ConfigFormat.ofFile(fileName) == ConfigFormat.HOCON
+                && !fileName.toLowerCase(Locale.ROOT).endsWith(".json");
     }
 
     /** Parses with extra limits, because the libraries do not limit every kind of nesting. */
-    private static Map<String, Object> checked(Function<String, Map<String, Object>> format, String text) {
+    static Map<String, Object> checked(ConfigFormat format, String text, String remedy) {
         try {
-            Map<String, Object> tree = format.apply(text);
+            Map<String, Object> tree = format == ConfigFormat.YAML ? yaml(text) : HoconFormat.parse(text);
             count(tree, 1, 0);
             return tree;
+        } catch (ConfigSyntaxException e) {
+            throw new ConfigSyntaxException(e.getMessage() + remedy);
         } catch (StackOverflowError e) {
             throw new ConfigSyntaxException("must not be recursive or nested this deeply");
         }

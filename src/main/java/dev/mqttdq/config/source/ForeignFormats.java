@@ -1,5 +1,6 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.binding.SettingsTree;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +27,7 @@ public final class ForeignFormats {
     /** Names the product and the remedy, if the text has such settings. */
     public static Optional<String> hint(String text) {
         try {
-            return inLines(text).or(() -> inTree(ConfigFileFormats.hoconOrYaml("emqx.conf", text)));
+            return inLines(text).or(() -> inTree(ConfigFileFormats.checked(ConfigFormat.HOCON, text, "")));
         } catch (ConfigSyntaxException notHocon) {
             return Optional.empty();
         }

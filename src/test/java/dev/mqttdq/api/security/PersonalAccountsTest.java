@@ -2,7 +2,7 @@ package dev.mqttdq.api.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.config.reload.AccountFiles;
+import dev.mqttdq.config.validation.AccountFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

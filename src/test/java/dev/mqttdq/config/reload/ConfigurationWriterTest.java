@@ -1,5 +1,6 @@
 package dev.mqttdq.config.reload;
 
+import static dev.mqttdq.config.ConfigFormat.HOCON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.groups.Tuple.tuple;
@@ -70,7 +71,7 @@ class ConfigurationWriterTest {
         fixture.service.properties().addListener((before, after, diff) -> applied.add(diff));
         String text = PRESENT.replace("# mine", "# yours").replace("up/", "down/");
 
-        ConfigurationWriter.Change change = fixture.writer.write(text, Optional.of("1"), Mode.REPLACE);
+        ConfigurationWriter.Change change = fixture.writer.write(text, HOCON, Optional.of("1"), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(2);
         assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.SENDING_ONLY));
@@ -88,9 +89,9 @@ class ConfigurationWriterTest {
         Configuration before = fixture.service.current();
         String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
 
-        fixture.writer.write("local.keepalive_s = 31", Optional.empty(), Mode.PATCH);
+        fixture.writer.write("local.keepalive_s = 31", HOCON, Optional.empty(), Mode.PATCH);
         assertThat(fixture.service.current().queues()).isEqualTo(before.queues());
-        fixture.writer.write(shown.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
+        fixture.writer.write(shown.replace("up/", "down/"), HOCON, Optional.empty(), Mode.REPLACE);
         assertThat(fixture.service.current().queues().declared())
                 .containsKey("results")
                 .isEqualTo(before.queues().declared());
@@ -103,7 +104,7 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", without + "listener.users { pump = \"{noop}a\", fan = \"{noop}b\" }");
 
         assertThat(fixture.writer
-                        .preview(without, Optional.empty(), Mode.REPLACE)
+                        .preview(without, HOCON, Optional.empty(), Mode.REPLACE)
                         .notices()
                         .toString())
                 .contains("but pump can still log in through listener.password_file")
@@ -122,8 +123,8 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", "listener.password_file = \"%s\"\n".formatted(passwords));
 
         assertThat(List.of(
-                        fixture.writer.preview(patch, Optional.empty(), Mode.PATCH),
-                        fixture.writer.write(patch, Optional.empty(), Mode.PATCH)))
+                        fixture.writer.preview(patch, HOCON, Optional.empty(), Mode.PATCH),
+                        fixture.writer.write(patch, HOCON, Optional.empty(), Mode.PATCH)))
                 .allSatisfy(change -> assertThat(change.notices().toString())
                         .contains("but pump can still log in through listener.password_file"));
     }
@@ -137,12 +138,12 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", users);
 
         assertThat(fixture.writer
-                        .preview(users + PRESENT, Optional.empty(), Mode.REPLACE)
+                        .preview(users + PRESENT, HOCON, Optional.empty(), Mode.REPLACE)
                         .notices()
                         .toString())
                 .doesNotContain("other instances");
         assertThat(fixture.writer
-                        .write("listener.users.fan = \"{noop}b\"", Optional.empty(), Mode.REPLACE)
+                        .write("listener.users.fan = \"{noop}b\"", HOCON, Optional.empty(), Mode.REPLACE)
                         .notices()
                         .toString())
                 .contains("pump can still log in at the other instances");
@@ -156,7 +157,7 @@ class ConfigurationWriterTest {
         Map<String, Object> shown = EffectiveConfiguration.of(fixture.service.state());
         String json = ConfigFileFormats.render("x.json", shown).replace("up/", "down/");
 
-        ConfigurationWriter.Change change = fixture.writer.write(json, Optional.empty(), Mode.REPLACE);
+        ConfigurationWriter.Change change = fixture.writer.write(json, HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(change.diff()).isEqualTo(new ConfigurationDiff(Map.of("b", Kind.SENDING_ONLY), false));
         assertThat(fixture.service.current().remotes()).isEqualTo(before.remotes());
@@ -178,7 +179,7 @@ class ConfigurationWriterTest {
         fixture.writer.write("""
                 remotes.plain { server = h, ssl.enable = false, username = v, password = "******" }
                 remotes.spring { server = h, ssl.enable = false, username = v, password = "******" }
-                """, Optional.empty(), Mode.REPLACE);
+                """, HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
                 .extracting(
@@ -212,7 +213,7 @@ class ConfigurationWriterTest {
          "bridges": {
            "a": {"remote": "r", "filter_topic": ["a/#", "b"], "remote_topic": "${topic}"},
            "z": {"remote": "r", "filter_topic": "z/#", "remote_topic": "up", "max_inflight": 20, "ack_timeout_s": 30, "queue": {"max_age": "7d"}}}}
-        """, Optional.empty(), Mode.REPLACE);
+        """, HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file)
                 .content()
@@ -227,6 +228,7 @@ class ConfigurationWriterTest {
 
         assertThatThrownBy(() -> fixture.writer.write(
                         "remotes.r { server = h, fallback_servers = [\"other:1\"], ssl.enable = false, username = u, password = \"******\" }",
+                        HOCON,
                         Optional.empty(),
                         Mode.REPLACE))
                 .hasMessageContaining("remotes.r.password: must be entered again");
@@ -237,7 +239,10 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", "# kept\nremotes.a.server = one\nremotes.b.server = ${remotes.a.server}\n");
 
         fixture.writer.write(
-                "{generation: 1, remotes: {a: {server: two}, b: {server: one}}}", Optional.empty(), Mode.REPLACE);
+                "{generation: 1, remotes: {a: {server: two}, b: {server: one}}}",
+                HOCON,
+                Optional.empty(),
+                Mode.REPLACE);
 
         assertThat(fixture.service.current().remotes().values())
                 .extracting(BrokerSettings::server)
@@ -257,7 +262,7 @@ class ConfigurationWriterTest {
         MessageQueuesSettings before = fixture.service.current().queues();
 
         ConfigurationWriter.Change change =
-                fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
+                fixture.writer.write(PRESENT.replace("up/", "down/"), HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(change.diff().queues()).isFalse();
         assertThat(fixture.service.current().queues()).isEqualTo(before);
@@ -276,7 +281,7 @@ class ConfigurationWriterTest {
         String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(fixture.service.state()));
         assertThat(shown).contains("******").doesNotContain("hunter2");
 
-        fixture.writer.write(shown, Optional.empty(), Mode.REPLACE);
+        fixture.writer.write(shown, HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.service.current().queues()).isEqualTo(before);
         assertThat(fixture.file).content().contains("{noop}hunter2").doesNotContain("******");
@@ -301,10 +306,10 @@ class ConfigurationWriterTest {
         String edit = fixture.service.versions().fingerprint();
         String form = "{generation: 1, remotes: {q: {server: h}}, bridges: {}}";
 
-        assertThatThrownBy(() -> fixture.writer.write(form, Optional.of(fixture.writer.tag()), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write(form, HOCON, Optional.of(fixture.writer.tag()), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.ConflictException.class)
                 .hasMessageContaining("Fix the problems");
-        assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write("remotes.q.server = h", HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class);
         assertThat(fixture.service.versions().fingerprint()).isEqualTo(edit);
         assertThat(fixture.service.current()).isEqualTo(before);
@@ -319,13 +324,17 @@ class ConfigurationWriterTest {
                 """);
         String added = "{generation: 1, listener: {users: {b: \"{noop}y\"}}}";
 
-        assertThat(fixture.writer.preview(added, Optional.empty(), Mode.REPLACE).removed())
+        assertThat(fixture.writer
+                        .preview(added, HOCON, Optional.empty(), Mode.REPLACE)
+                        .removed())
                 .containsExactly("listener.port", "listener.rules", "listener.users.a");
         assertThat(fixture.writer
-                        .preview("queues.max_queue_count = 5", Optional.empty(), Mode.REPLACE)
+                        .preview("queues.max_queue_count = 5", HOCON, Optional.empty(), Mode.REPLACE)
                         .removed())
                 .containsExactly("queues.declare.q");
-        assertThat(fixture.writer.write(added, Optional.empty(), Mode.MERGE).removed())
+        assertThat(fixture.writer
+                        .write(added, HOCON, Optional.empty(), Mode.MERGE)
+                        .removed())
                 .isEmpty();
         assertThat(fixture.service.current().queues().listener().users()).containsOnlyKeys("a", "b");
     }
@@ -342,7 +351,7 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", common + now);
 
         Map<String, List<Object>> differences = fixture.writer.differences(common + then);
-        fixture.writer.write(common + then, Optional.empty(), Mode.RESTORE);
+        fixture.writer.write(common + then, HOCON, Optional.empty(), Mode.RESTORE);
 
         assertThat(differences).containsOnlyKeys(key);
         assertThat(differences.toString()).doesNotContain("old", "new");
@@ -354,7 +363,7 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", PRESENT);
 
         assertThat(fixture.writer.differences("")).containsKeys("bridges.b", "remotes.r", "local.keepalive_s");
-        fixture.writer.write("", Optional.empty(), Mode.RESTORE);
+        fixture.writer.write("", HOCON, Optional.empty(), Mode.RESTORE);
 
         assertThat(fixture.service.state().isRejected()).isFalse();
         assertThat(fixture.service.current().bridges()).isEmpty();
@@ -368,7 +377,7 @@ class ConfigurationWriterTest {
         assertThat(fixture.writer.overridden())
                 .containsExactly(Map.entry("listener.port", "the environment variable MQTT_DQ_QUEUES_LISTENER_PORT"));
         assertThat(fixture.writer
-                        .preview("listener.port = 1902", Optional.empty(), Mode.REPLACE)
+                        .preview("listener.port = 1902", HOCON, Optional.empty(), Mode.REPLACE)
                         .notices())
                 .anyMatch(notice -> notice.text().contains("MQTT_DQ_QUEUES_LISTENER_PORT overrides it"));
     }
@@ -395,7 +404,7 @@ class ConfigurationWriterTest {
         });
         String text = PRESENT + "listener.port = 1900";
 
-        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write(text, HOCON, Optional.empty(), Mode.REPLACE))
                 .hasMessageContaining("is in use");
         assertThat(fixture.file).content().isEqualTo(PRESENT);
         Files.writeString(fixture.file, text);
@@ -431,7 +440,7 @@ class ConfigurationWriterTest {
         Files.writeString(fixture.file, "{");
         String text = "remotes.q.server = h\nlocal {}\nqueues {}\n";
 
-        fixture.writer.write(text, Optional.empty(), Mode.REPLACE);
+        fixture.writer.write(text, HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(fixture.file).content().isEqualTo(text);
     }
@@ -441,12 +450,12 @@ class ConfigurationWriterTest {
     void emptyTextStopsNoBridge(String text) {
         Fixture fixture = start("c.conf", PRESENT);
 
-        assertThatThrownBy(() -> fixture.writer.write(text, Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write(text, HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("bridges {}");
         assertThat(fixture.file).content().isEqualTo(PRESENT);
 
-        fixture.writer.write("bridges {}", Optional.empty(), Mode.REPLACE);
+        fixture.writer.write("bridges {}", HOCON, Optional.empty(), Mode.REPLACE);
         assertThat(fixture.service.current().bridges()).isEmpty();
     }
 
@@ -456,6 +465,7 @@ class ConfigurationWriterTest {
 
         assertThatThrownBy(() -> fixture.writer.write(
                         "remotes.other { server = h, ssl.enable = false, username = u, password = \"******\" }",
+                        HOCON,
                         Optional.empty(),
                         Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class)
@@ -488,7 +498,7 @@ class ConfigurationWriterTest {
                 + (text.contains("outside")
                         ? ""
                         : "\nremotes.outside { server = near, ssl.enable = false, username = v }");
-        assertThatThrownBy(() -> fixture.writer.preview(whole, Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.preview(whole, HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
                         refused -> assertThat(refused.problems())
@@ -507,12 +517,12 @@ class ConfigurationWriterTest {
                 "remotes.r { server = near, ssl.enable = false, username = u, auth_method = M, " + key + " = token }";
         Fixture fixture = start("c.conf", present);
 
-        fixture.writer.write(present + "\nlocal.keepalive_s = 7", Optional.empty(), Mode.REPLACE);
+        fixture.writer.write(present + "\nlocal.keepalive_s = 7", HOCON, Optional.empty(), Mode.REPLACE);
         for (String text : List.of(
                 present.replace("near", "evil"),
                 present.replace("token", "\"/etc/shadow\""),
                 present + "\n" + present.replace("remotes.r", "remotes.new"))) {
-            assertThatThrownBy(() -> fixture.writer.preview(text, Optional.empty(), Mode.REPLACE))
+            assertThatThrownBy(() -> fixture.writer.preview(text, HOCON, Optional.empty(), Mode.REPLACE))
                     .isInstanceOf(InvalidConfigurationException.class)
                     .hasMessageContaining("." + key + ": ");
         }
@@ -525,10 +535,12 @@ class ConfigurationWriterTest {
 
         fixture.writer.write(
                 "remotes.r { server = far, ssl.enable = false, username = u, password = hunter2 }",
+                HOCON,
                 Optional.empty(),
                 Mode.REPLACE);
         fixture.writer.write(
                 "remotes.r { server = \"far:1883\", ssl.enable = false, username = v, password = \"******\" }",
+                HOCON,
                 Optional.empty(),
                 Mode.REPLACE);
 
@@ -542,7 +554,7 @@ class ConfigurationWriterTest {
         Fixture fixture = start("c.conf", PRESENT);
 
         ConfigurationWriter.Change change = fixture.writer.preview(
-                PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), Optional.empty(), Mode.REPLACE);
+                PRESENT.replace("bridges.b {", "bridges.b { pool_size = 3,"), HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(1);
         assertThat(change.diff().bridges()).isEqualTo(Map.of("b", Kind.OUTBOUND_ONLY));
@@ -560,12 +572,12 @@ class ConfigurationWriterTest {
     void refusesInvalidTextWithAllProblems() {
         Fixture fixture = start("c.conf", PRESENT);
 
-        assertThatThrownBy(() ->
-                        fixture.writer.write("bridges.b { pool_size = 0, x = 1 }", Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write(
+                        "bridges.b { pool_size = 0, x = 1 }", HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOfSatisfying(
                         InvalidConfigurationException.class,
                         refused -> assertThat(refused.problems()).hasSize(4));
-        assertThatThrownBy(() -> fixture.writer.preview("{", Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.preview("{", HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(InvalidConfigurationException.class);
         assertThat(fixture.file).content().isEqualTo(PRESENT);
         assertThat(fixture.service.state().isRejected()).isFalse();
@@ -587,7 +599,7 @@ class ConfigurationWriterTest {
         });
 
         ConfigurationWriter.Change change =
-                fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
+                fixture.writer.write(PRESENT.replace("up/", "down/"), HOCON, Optional.empty(), Mode.REPLACE);
 
         assertThat(change.generation()).isEqualTo(2);
         assertThat(change.notices()).contains(new Notice(Level.ERROR, "bridges.b: no space left"));
@@ -597,9 +609,9 @@ class ConfigurationWriterTest {
     @Test
     void rejectsAConcurrentChange() {
         Fixture fixture = start("c.conf", PRESENT);
-        fixture.writer.write(PRESENT.replace("up/", "down/"), Optional.of("1"), Mode.REPLACE);
+        fixture.writer.write(PRESENT.replace("up/", "down/"), HOCON, Optional.of("1"), Mode.REPLACE);
 
-        assertThatThrownBy(() -> fixture.writer.write(PRESENT, Optional.of("1"), Mode.REPLACE))
+        assertThatThrownBy(() -> fixture.writer.write(PRESENT, HOCON, Optional.of("1"), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.ConflictException.class)
                 .hasMessageContaining("but found 2-");
     }
@@ -618,7 +630,7 @@ class ConfigurationWriterTest {
         assertConflict(fixture, tag);
         assertConflict(fixture, Long.toString(fixture.service.state().generation()));
 
-        fixture.writer.write(PRESENT, Optional.of(fixture.writer.tag()), Mode.REPLACE);
+        fixture.writer.write(PRESENT, HOCON, Optional.of(fixture.writer.tag()), Mode.REPLACE);
         assertThat(fixture.file).content().isEqualTo(PRESENT);
     }
 
@@ -633,7 +645,7 @@ class ConfigurationWriterTest {
         assertConflict(edited, "2");
         assertConflict(edited, "");
         assertThat(edited.writer
-                        .preview(PRESENT, Optional.of("1"), Mode.REPLACE)
+                        .preview(PRESENT, HOCON, Optional.of("1"), Mode.REPLACE)
                         .generation())
                 .isEqualTo(1);
     }
@@ -641,8 +653,8 @@ class ConfigurationWriterTest {
     private static void assertConflict(Fixture fixture, String expected) {
         for (BiFunction<String, Optional<String>, ConfigurationWriter.Change> way :
                 List.<BiFunction<String, Optional<String>, ConfigurationWriter.Change>>of(
-                        (text, tag) -> fixture.writer.write(text, tag, Mode.REPLACE),
-                        (text, tag) -> fixture.writer.preview(text, tag, Mode.REPLACE))) {
+                        (text, tag) -> fixture.writer.write(text, HOCON, tag, Mode.REPLACE),
+                        (text, tag) -> fixture.writer.preview(text, HOCON, tag, Mode.REPLACE))) {
             assertThatThrownBy(() -> way.apply(PRESENT, Optional.of(expected)))
                     .isInstanceOf(ConfigurationWriter.ConflictException.class);
         }
@@ -653,17 +665,17 @@ class ConfigurationWriterTest {
         Fixture mounted = start("c.conf", PRESENT);
         Files.createDirectory(directory.resolve("..data"));
 
-        assertThatThrownBy(() -> mounted.writer.write(PRESENT, Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> mounted.writer.write(PRESENT, HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class)
                 .hasMessageContaining("ConfigMap");
         assertThat(mounted.writer
-                        .preview(PRESENT, Optional.empty(), Mode.REPLACE)
+                        .preview(PRESENT, HOCON, Optional.empty(), Mode.REPLACE)
                         .diff()
                         .isEmpty())
                 .isTrue();
 
         Fixture fileless = start();
-        assertThatThrownBy(() -> fileless.writer.write("", Optional.empty(), Mode.REPLACE))
+        assertThatThrownBy(() -> fileless.writer.write("", HOCON, Optional.empty(), Mode.REPLACE))
                 .isInstanceOf(ConfigurationWriter.NotWritableException.class)
                 .hasMessageContaining("No configuration file is set (mqtt-dq.config-file)");
     }
@@ -692,10 +704,10 @@ class ConfigurationWriterTest {
                 listener.rules = [{ allow = true, topics = ["$queue/#"] }]
                 """;
         Fixture fixture = start("c.conf", present);
-        fixture.writer.preview(patch, Optional.empty(), Mode.PATCH);
+        fixture.writer.preview(patch, HOCON, Optional.empty(), Mode.PATCH);
         assertThat(fixture.file).hasContent(present);
 
-        fixture.writer.write(patch, Optional.empty(), Mode.PATCH);
+        fixture.writer.write(patch, HOCON, Optional.empty(), Mode.PATCH);
 
         Configuration expected =
                 start("expected.conf", present.replace(before, after)).service.current();
@@ -716,7 +728,7 @@ class ConfigurationWriterTest {
         String present = PRESENT + "remotes.token { server = s, username = \"u?token=1\" }";
         Fixture fixture = start("c.conf", present);
 
-        assertThatThrownBy(() -> fixture.writer.write(patch, Optional.empty(), Mode.PATCH))
+        assertThatThrownBy(() -> fixture.writer.write(patch, HOCON, Optional.empty(), Mode.PATCH))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContainingAll(problem.split(" ", 2));
         assertThat(fixture.file).hasContent(present);

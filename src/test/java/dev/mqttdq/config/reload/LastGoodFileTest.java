@@ -1,5 +1,6 @@
 package dev.mqttdq.config.reload;
 
+import static dev.mqttdq.config.ConfigFormat.HOCON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -133,7 +134,8 @@ class LastGoodFileTest {
             assertThat(service.state().isRejected()).isTrue();
             ConfigurationWriter writer = new ConfigurationWriter(sources.serviceLoader(), service);
 
-            writer.write("remotes.r.ssl.enable = false", Optional.of(writer.tag()), ConfigurationWriter.Mode.PATCH);
+            writer.write(
+                    "remotes.r.ssl.enable = false", HOCON, Optional.of(writer.tag()), ConfigurationWriter.Mode.PATCH);
 
             assertThat(service.state().isRejected()).isFalse();
         }
@@ -145,6 +147,7 @@ class LastGoodFileTest {
             ConfigurationWriter writer = new ConfigurationWriter(sources.serviceLoader(), service);
             Function<String, List<Notice>> renaming = former -> writer.preview(
                             GOOD + "bridges.b.renamed_from = " + former,
+                            HOCON,
                             Optional.empty(),
                             ConfigurationWriter.Mode.REPLACE)
                     .notices();

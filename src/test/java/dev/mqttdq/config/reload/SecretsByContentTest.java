@@ -1,5 +1,6 @@
 package dev.mqttdq.config.reload;
 
+import static dev.mqttdq.config.ConfigFormat.HOCON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,9 +130,10 @@ class SecretsByContentTest {
             String shown = ConfigFileFormats.render("x.json", EffectiveConfiguration.of(service.state()));
             assertThat(shown).doesNotContain(MARK);
 
-            assertThatThrownBy(() -> writer.write(shown.replace("far:", "other:"), Optional.empty(), Mode.REPLACE))
+            assertThatThrownBy(
+                            () -> writer.write(shown.replace("far:", "other:"), HOCON, Optional.empty(), Mode.REPLACE))
                     .hasMessageContaining("must be entered again");
-            writer.write(shown.replace("up/", "down/"), Optional.empty(), Mode.REPLACE);
+            writer.write(shown.replace("up/", "down/"), HOCON, Optional.empty(), Mode.REPLACE);
 
             assertThat(service.current().remotes()).isEqualTo(before.remotes());
             assertThat(file).content().contains(MARK, "down/").doesNotContain("******");

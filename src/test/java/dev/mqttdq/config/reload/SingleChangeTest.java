@@ -2,6 +2,7 @@ package dev.mqttdq.config.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.binding.Settings;
 import dev.mqttdq.config.binding.SettingsTree;
@@ -95,6 +96,7 @@ class SingleChangeTest {
             new ConfigurationWriter(loader, service)
                     .write(
                             ConfigFileFormats.render("body.json", SettingsTree.merged(shown, edit)),
+                            ConfigFormat.HOCON,
                             Optional.empty(),
                             fromUi ? Mode.MERGE : Mode.REPLACE);
         }

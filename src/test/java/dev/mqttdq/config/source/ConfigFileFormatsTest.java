@@ -3,6 +3,7 @@ package dev.mqttdq.config.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mqttdq.config.ConfigFormat;
 import dev.mqttdq.config.InvalidConfigurationException;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,8 @@ class ConfigFileFormatsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"x.yaml", "x.YML", "x", "x.txt"})
-    void detectsYamlByExtensionOrContent(String name) throws Exception {
+    @CsvSource({"x.yaml", "x.YML"})
+    void readsYamlByItsExtension(String name) throws Exception {
         assertThat(ConfigFileFormats.parse(name, "bridges:\n  a:\n    filter_topic: x/${topic}\n"))
                 .isEqualTo(Map.of("bridges", Map.of("a", Map.of("filter_topic", "x/${topic}"))));
     }
@@ -79,6 +80,33 @@ class ConfigFileFormatsTest {
         assertThatThrownBy(() -> ConfigFileFormats.parse(name, text))
                 .isInstanceOf(InvalidConfigurationException.class)
                 .hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void yamlWithoutItsExtensionIsRefusedWithTheRemedy() {
+        assertThatThrownBy(() -> ConfigFileFormats.parse("bridges", "bridges:\n  a:\n    remote: r\n"))
+                .isInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContaining("a YAML file needs the extension .yaml");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "application/yaml,YAML",
+        "text/x-yaml; charset=utf-8,YAML",
+        "application/merge-patch+json,HOCON",
+        "application/hocon,HOCON",
+        "application/x-www-form-urlencoded,",
+        ","
+    })
+    void theContentTypeSelectsTheFormat(String type, ConfigFormat format) {
+        assertThat(ConfigFormat.ofContentType(type).orElse(null)).isEqualTo(format);
+    }
+
+    @Test
+    void aRequestOfAnotherFormatIsRefusedWithTheRemedy() {
+        assertThatThrownBy(() -> ConfigFileFormats.parseRequest(ConfigFormat.YAML, "local.keepalive_s = 31"))
+                .isInstanceOf(InvalidConfigurationException.class)
+                .hasMessageContainingAll("read as YAML", "Content-Type", "application/hocon");
     }
 
     @Test

@@ -1,8 +1,7 @@
-package dev.mqttdq.config.reload;
+package dev.mqttdq.config.validation;
 
 import dev.mqttdq.config.PasswordFile;
 import dev.mqttdq.config.source.ServiceProperties;
-import dev.mqttdq.config.validation.CredentialFiles;
 import dev.mqttdq.config.value.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
