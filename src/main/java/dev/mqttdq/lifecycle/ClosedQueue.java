@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue of a bridge that does not run. Its methods block, and throw {@code StorageException}. Used once, on the
- * bridge manager's thread.
+ * The stored queue of a bridge that is not running. Its methods block, and throw {@code StorageException}. An instance
+ * is used once, on the bridge manager's thread.
  */
 public final class ClosedQueue {
 
@@ -33,7 +33,7 @@ public final class ClosedQueue {
     private final Waiter waiter;
     private final BridgeLogs logs;
 
-    /** Whether a count may be too low. */
+    /** Whether a log could not be read completely, so that a count may be too low. */
     private boolean unreadable;
 
     /** @param opener opens a log without limits */
@@ -51,7 +51,7 @@ public final class ClosedQueue {
         logs = engine.bridgeLogs();
     }
 
-    /** Those of the backlog and the dead letters. */
+    /** The number of messages in the backlog and among the dead letters. */
     public long messages() {
         return count(logs.layout(root).all());
     }
@@ -60,7 +60,7 @@ public final class ClosedQueue {
         return count(List.of(logs.delivered(root)));
     }
 
-    /** Whether it is known to hold no message, dead letter or copy. */
+    /** Whether the queue is known to hold no message, no dead letter and no copy of a delivered message. */
     public boolean isEmpty() {
         return messages() + copies() == 0 && !unreadable;
     }
@@ -68,8 +68,9 @@ public final class ClosedQueue {
     /**
      * Keeps the queue of a disabled bridge as an orphan with a dated name. An empty queue is deleted.
      *
-     * @param hasSession whether a broker may still hold messages for it, so that even an empty queue is needed
-     * @param beforeRename receives that name
+     * @param hasSession whether a broker session may still hold messages for the bridge; the queue is then kept even if
+     *     it is empty
+     * @param beforeRename is called with the orphan's name before the queue is renamed
      */
     public void setAside(Instant now, boolean hasSession, Consumer<String> beforeRename) {
         if (!logs.holdsQueue(root)) {

@@ -24,11 +24,8 @@ public record DrainReport(State state, List<Progress> bridges, List<Progress> qu
     }
 
     /**
-     * <pre>
-     * SERVING ──drain──▶ DRAINING ──deadline──▶ EXPIRED
-     *    ▲                  │                      │
-     *    │all resumed       └─────▶ DRAINED ◀──────┘nothing remains
-     * </pre>
+     * The state of the drain.
+     * PRE
      */
     public enum State implements Labelled {
         /** No drain was requested, or every bridge was resumed and there are no message queues. */

@@ -4,7 +4,7 @@ import dev.mqttdq.lifecycle.DrainReport.Progress;
 import dev.mqttdq.message.Labelled;
 import java.util.List;
 
-/** All bridges or all message queues, which are drained together. Thread-safe. */
+/** The manager of all bridges, or of all message queues, as a drain of this instance sees it. Thread-safe. */
 public interface Drainable {
 
     /** The kinds of unit, in the order of reports. */
@@ -16,16 +16,17 @@ public interface Drainable {
     Kind kind();
 
     /**
-     * Unsubscribes all, including those added later. Each still stores the messages in its broker session. Idempotent.
+     * Unsubscribes all bridges or queues, including those added later. Each still stores the messages that its broker
+     * session holds. Idempotent.
      */
     void drain();
 
-    /** Delivery should end by this time, even if that needs more than the usual pace. */
+    /** Asks for the backlog to be delivered by this time, even if that means sending faster than usual. */
     default void finishBy(long deadlineNanos) {}
 
-    /** Whether any is not draining, as before {@link #drain} or after a resume. */
+    /** Whether any bridge or queue is not draining, as before {@link #drain} or after a resume. */
     boolean isServing();
 
-    /** The progress of those that are draining or drained, sorted by name. */
+    /** The progress of the bridges or queues that are draining or drained, sorted by name. */
     List<Progress> remains();
 }

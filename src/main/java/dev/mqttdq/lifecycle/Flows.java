@@ -44,7 +44,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
 
     private final IntegrationFlowContext context;
     private final ListenerSources listenerSources = new ListenerSources();
-    /** Part of each ID, because an ID whose registration has failed cannot be reused. */
+    /** A counter that is part of each flow ID, because an ID whose registration has failed cannot be reused. */
     private long generation;
 
     /** The flows that {@link #whileSpringStarts} still has to destroy. Null at any other time. */
@@ -56,7 +56,7 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         this.context = context;
     }
 
-    /** The graph is built only on demand. */
+    /** Does nothing, so that the graph is built only on demand and not at each context refresh. */
     @Override
     public void onApplicationEvent(ContextRefreshedEvent event) {}
 
@@ -66,7 +66,8 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     }
 
     /**
-     * Adds what the framework cannot see: a bridge's connectors read its partitions, and write to its outbound flow.
+     * Builds the graph, and adds links from each bridge's partitions to its outbound flow. The framework cannot see
+     * those, because the bridge's connectors carry the messages between the two.
      */
     @Override
     public synchronized Graph rebuild() {
@@ -157,10 +158,12 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
     @Override
     public synchronized void remove(IntegrationFlowRegistration flow) {
         if (closing) {
-            // Removing a bean visits all others, which would delay the shutdown of many queues.
+            // Only stop the flow. Removing a bean makes Spring visit all other beans, which would delay the shutdown of
+            // many queues.
             flow.stop();
         } else if (removedDuringStart != null) {
-            // Spring would start the stopped adapter again.
+            // The bean must stay for now, so turn off its auto-startup. Otherwise Spring would start the stopped
+            // adapter again.
             for (Object component :
                     flow.getIntegrationFlow().getIntegrationComponents().keySet()) {
                 if (component instanceof AbstractEndpoint endpoint) {
@@ -180,14 +183,18 @@ public class Flows extends IntegrationGraphServer implements InboundFlow.Registr
         closing = true;
     }
 
-    /** Delays all changes during a task. Flows are beans, which must not be added while Spring creates the others. */
+    /**
+     * Runs a task, and blocks all registrations and removals of flows meanwhile. Flows are beans, and a bean must not
+     * be added while Spring creates the others.
+     */
     public synchronized void whileUnchanged(Runnable task) {
         task.run();
     }
 
     /**
-     * Keeps the beans of removed flows during a task, because Spring fails if a bean disappears while it lists those to
-     * start. A removal must not wait instead: if a start fails, the task itself waits for the bridges to stop.
+     * Runs the task in which Spring starts its beans. A flow that is removed meanwhile is only stopped, and is
+     * destroyed afterwards, because Spring fails if a bean disappears while it lists those to start. Blocking the
+     * removal instead could deadlock: if a start fails, the task itself waits for the bridges to stop.
      */
     public void whileSpringStarts(Runnable task) {
         List<IntegrationFlowRegistration> removed = new ArrayList<>();

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the units whose lease has changed, and gives them their new one. A handover never unsubscribes or purges.
- * Belongs to the manager's thread.
+ * Moves units, which are bridges or message queues, between instances: it stops each unit whose lease has changed, and
+ * gives it the new lease. A handover never unsubscribes or deletes messages. Confined to the manager's thread.
  */
 final class Handovers<M extends ManagedUnit<?, ?>> {
     private static final Logger log = LoggerFactory.getLogger(Handovers.class);
@@ -22,7 +22,10 @@ final class Handovers<M extends ManagedUnit<?, ?>> {
         this.runner = runner;
     }
 
-    /** Stops the units whose lease has changed, and returns them without one. */
+    /**
+     * Stops the units whose lease has changed or that must move to another instance, clears their leases, and returns
+     * them.
+     */
     List<M> release(Collection<M> units) {
         List<M> changed = units.stream()
                 .filter(unit -> !unit.holds(ownership.lease(unit.directory())) || isMisplaced(unit))

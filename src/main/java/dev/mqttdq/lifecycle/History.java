@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two
- * files, one per UTC day, and read only on request, so that it costs neither heap nor start time. Minutes in which
- * nothing changed are written only once an hour, to spare flash storage. While the files cannot be written, the latest
+ * The last 24 hours of each bridge or queue of this instance, with one point per minute. It is stored in two files, one
+ * per UTC day, and read only on request, so that it costs neither heap nor start time. Minutes in which nothing changed
+ * are written only once an hour, to reduce the wear on flash storage. While the files cannot be written, the latest
  * points stay in memory. Thread-safe.
  */
 public final class History implements AutoCloseable {
@@ -111,7 +111,11 @@ public final class History implements AutoCloseable {
             List<@Nullable Integer> waiting,
             List<@Nullable String> status) {}
 
-    /** @param group the catalog group that holds this history and nothing else */
+    /**
+     * Creates a history that is stored in the catalog.
+     *
+     * @param group the catalog group that holds this history and nothing else
+     */
     public History(Supplier<List<Sample>> samples, Catalog catalog, String group, InstantSource clock) {
         this.samples = samples;
         this.catalog = catalog;
@@ -127,7 +131,10 @@ public final class History implements AutoCloseable {
         return catalog.list(group).stream().filter(key -> key.endsWith(".csv")).toList();
     }
 
-    /** A ring buffer, indexed by minute. The files are read without the lock, which {@link #note} needs. */
+    /**
+     * Reads the last day of one bridge or queue into a ring buffer that is indexed by minute. The files are read
+     * without the lock, so that a slow read does not block {@link #note}.
+     */
     private Point[] read(String name, int now) {
         Point[] day = new Point[MINUTES];
         String field = "," + URLEncoder.encode(name, StandardCharsets.UTF_8) + ",";
@@ -196,7 +203,7 @@ public final class History implements AutoCloseable {
             List<String> stored = documents();
             String yesterday = group + "/" + today.minusDays(1) + ".csv";
             stored.stream().filter(old -> old.compareTo(yesterday) < 0).forEach(catalog::delete);
-            // A failed append may have left half a line.
+            // After a failed append, begin with a newline, because that append may have left half a line.
             String text = (stored.contains(key) ? "" : HEADER) + (failed ? "\n" : "") + lines + "\n";
             catalog.append(key, text.getBytes(StandardCharsets.UTF_8));
             unwritten.clear();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Runs each unit on the instance that holds its lease. All instances share the stored state. */
+/** Runs each bridge or message queue on the instance that holds its lease. All instances share the stored state. */
 final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M> {
 
     private static final Duration COUNTER_INTERVAL = Duration.ofSeconds(1);
@@ -20,7 +20,9 @@ final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M>
     private final BooleanSupplier refresh;
 
     /**
-     * @param subject under which the instances announce their settings
+     * Creates the placement for one manager.
+     *
+     * @param subject the name under which each instance announces a digest of its settings to the others
      * @param refresh applies what other instances have stored, and returns false if that is unreadable
      */
     LeasedPlacement(String subject, Ownership ownership, Handovers<M> handovers, BooleanSupplier refresh) {
@@ -35,7 +37,7 @@ final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M>
         unit.assign(null);
     }
 
-    /** The next owner continues from the saved counters. */
+    /** Saves the counters of running units periodically, so that the next owner can continue from them. */
     @Override
     public void start(SerialLoop loop, Collection<M> all) {
         loop.execute(() -> loop.repeatFromNow(
@@ -55,7 +57,8 @@ final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M>
                 .filter(ManagedUnit::isWanted)
                 .forEach(unit -> ownership.place(unit.directory(), unit.needsPinning()));
         List<M> released = handovers.release(units);
-        // Also without a lease: metrics report a unit that has no owner, and must not show a reset.
+        // Load the stored counters also for units without a lease here. The metrics report a unit that has no owner,
+        // and must not show its counters as reset.
         units.stream()
                 .filter(unit -> unit.runsElsewhere() && !hasLatestFigures(unit))
                 .forEach(ManagedUnit::restoreCounters);
@@ -63,14 +66,17 @@ final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M>
         return upToDate;
     }
 
-    /** While no successor is known, as during an outage of the engine, only the last owner knows the backlog. */
+    /**
+     * Whether this instance's own counters of a stopped unit are newer than the stored ones. That is so if the unit ran
+     * here last and no successor is known, as during an outage of the engine.
+     */
     private boolean hasLatestFigures(M unit) {
         LogId log = unit.directory();
         boolean hasSuccessor = ownership.owner(log) != null && !ownership.isLocal(log);
         return unit.ranHereLast() && ownership.lease(log) == null && !hasSuccessor;
     }
 
-    /** A late write could overwrite that of a new owner, so none is retried. */
+    /** Never retries a failed write, because a late write could overwrite that of a new owner. */
     @Override
     public boolean saveSessions() {
         return true;
@@ -81,7 +87,10 @@ final class LeasedPlacement<M extends ManagedUnit<?, ?>> implements Placement<M>
         return true;
     }
 
-    /** The next owner needs the broker sessions, so a drain must not end them either. */
+    /**
+     * Always false: the messages are in shared storage. A drain must not even end the broker sessions, because the next
+     * owner needs them.
+     */
     @Override
     public boolean holdsData() {
         return false;

@@ -41,10 +41,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Reconciles all bridges, or all message queues, with the configuration. Each is a {@link ManagedUnit} unit, and only
- * those that changed are touched. The manager decides which units run, its {@link Placement} where, and
- * {@link UnitRunner} starts and stops them. Failures are retried, a directory is never deleted while its previous user
- * is stopping, and unused broker sessions are ended.
+ * Reconciles all bridges, or all message queues, with the configuration. Each of them is a <i>unit</i>
+ * ({@link ManagedUnit}), and only those that changed are touched. The manager decides which units run, its
+ * {@link Placement} decides on which instance, and {@link UnitRunner} starts and stops them. Failures are retried, a
+ * directory is never deleted while its previous user is stopping, and unused broker sessions are ended.
  *
  * <p>A manager is new, then active, then quiesced (it accepts no changes), then stopped; it never restarts. While it is
  * active, it may also be in {@linkplain #standBy standby} or {@linkplain #drain() draining}.
@@ -149,7 +149,10 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         return true;
     }
 
-    /** Saves messages from unused sessions at these brokers, and returns the client IDs that must not be ended yet. */
+    /**
+     * Stores the messages that unused sessions at these brokers still hold. Returns the client IDs of the sessions that
+     * must not be ended yet.
+     */
     protected List<String> drainUnusedSessions(List<BrokerSettings> brokers) {
         return List.of();
     }
@@ -187,7 +190,11 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         return all;
     }
 
-    /** @throws StorageException if the unit is not running */
+    /**
+     * Returns the running form of a unit.
+     *
+     * @throws StorageException if the unit is not running
+     */
     protected final <R extends RunningUnit> R whileRunning(ManagedUnit<?, R> one) {
         R running = one.running();
         if (running == null) {
@@ -331,7 +338,10 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         reconcileIn(complete ? interval() : times.retry());
     }
 
-    /** Starts new units without visiting the others, unless other instances may be involved. */
+    /**
+     * Starts newly added units without reconciling the existing ones. Falls back to a full reconciliation if the
+     * manager is not in normal operation, or if other instances may be involved.
+     */
     protected final void startAdded(List<M> added) {
         boolean isSteady = active && nextReconcile != null && standby == null;
         if (!isSteady || clustered || placement.needsPolling()) {
@@ -341,7 +351,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         placement.update(added);
         added.forEach(ManagedUnit::applyPause);
         runner.start(added.stream().filter(one -> !one.isReconciled()).toList());
-        // One reconciliation then covers any number of additions, and retries those that have failed.
+        // Schedule one later reconciliation, which covers any number of additions and retries those that have failed.
         scheduleRetry();
     }
 

@@ -5,7 +5,7 @@ import dev.mqttdq.loop.SerialLoop;
 import java.util.Collection;
 import java.util.function.Supplier;
 
-/** Runs every unit on this instance, whose data no other can reach. */
+/** Runs every bridge or message queue on this instance, because no other instance can reach its data. */
 final class LocalPlacement<M extends ManagedUnit<?, ?>> implements Placement<M> {
 
     private final Handovers<M> handovers;
@@ -25,7 +25,10 @@ final class LocalPlacement<M extends ManagedUnit<?, ?>> implements Placement<M> 
     @Override
     public void applied(Supplier<String> digest) {}
 
-    /** The disk engine's leases are permanent. The simulation revokes them, to test a handover without Kafka. */
+    /**
+     * Applies changed leases. The disk engine's leases never change, but the simulation tests revoke them, to test a
+     * handover without Kafka.
+     */
     @Override
     public boolean update(Collection<M> units) {
         handovers.assign(handovers.release(units));

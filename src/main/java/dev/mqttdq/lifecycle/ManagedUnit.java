@@ -23,14 +23,15 @@ import org.slf4j.LoggerFactory;
  * A configured bridge or message queue, running or not. Its counters and drain state survive rebuilds. Log lines name
  * it by {@link #toString}.
  *
- * <p>A wanted unit goes from stopped through opening to running. An unwanted one is stopped and then retired, which
- * cleans up after it. A unit without a lease stays stopped, because another instance runs it.
+ * <p>A <i>wanted</i> unit, which is one that should run, goes from stopped through opening to running. An unwanted one
+ * is stopped and then retired, which cleans up after it. A unit without a lease stays stopped, because another instance
+ * runs it.
  *
  * <p>Confined to the thread of its {@link LifecycleManager}. Any thread may read its state, and {@link #stop} only
  * needs exclusive access.
  *
  * @param <S> its open storage
- * @param <R> its running form
+ * @param <R> the object that represents the unit while it runs
  */
 public abstract class ManagedUnit<S, R extends RunningUnit> {
 
@@ -61,7 +62,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
     /** Begins to open its storage. A {@link StorageException}, thrown or as the result, causes a retry. */
     protected abstract CompletableFuture<S> open();
 
-    /** Creates the running form, which takes ownership of the storage and is not started yet. */
+    /** Creates the running form of the unit, without starting it. It takes ownership of the storage. */
     protected abstract R run(S open);
 
     /** Closes storage that {@link #run} has not taken over. */
@@ -72,7 +73,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return true;
     }
 
-    /** The last known backlog, for when it is not running. */
+    /** The last known backlog, which is reported while the unit is not running. */
     protected abstract long counted();
 
     /** The running form; null unless the unit is running. */
@@ -85,12 +86,12 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return opening != null;
     }
 
-    /** Why it has not reached its desired state; null if it has, or before the first attempt. */
+    /** Why the unit has not reached its desired state; null if it has, or before the first attempt. */
     public final @Nullable String problem() {
         return problem;
     }
 
-    /** The reason for a status or an error response; null if none is known. */
+    /** Why the unit is not running, for a status or an error response; null if no reason is known. */
     protected @Nullable String whyNotRunning() {
         return problem;
     }
@@ -100,13 +101,19 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return retired;
     }
 
-    /** The unit's desired state has changed, so earlier problems no longer apply. */
+    /**
+     * Clears the problem and the retired flag. Call it when the unit's state or desired state has changed, so that they
+     * no longer apply.
+     */
     protected final void renew() {
         problem = null;
         retired = false;
     }
 
-    /** Whether another instance owns it. Unlike an unwanted one, it keeps its messages and its broker session. */
+    /**
+     * Whether this instance has no lease for the unit, so that it is left to another instance. Unlike an unwanted unit,
+     * it keeps its messages and its broker session.
+     */
     public final boolean runsElsewhere() {
         return lease == null;
     }
@@ -156,7 +163,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         }
     }
 
-    /** Takes over the counters of its latest owner, while it is stopped. */
+    /** Loads the counters that the unit's latest owner has saved. The unit must be stopped. */
     protected void restoreCounters() {
         ranHereLast = false;
         storedCounters().restore();
@@ -166,10 +173,15 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return ranHereLast;
     }
 
-    /** Keeps the figures of a run that is losing its lease, to report them until {@link #restoreCounters}. */
+    /**
+     * Remembers the unit's statistics before it loses its lease, so that they can be reported until
+     * {@link #restoreCounters}.
+     */
     protected void keepFigures() {}
 
-    /** Whether it shares a connection or a rate limit with others, so that they must all run on one instance. */
+    /**
+     * Whether the unit shares a connection or a rate limit with other units, so that they must all run on one instance.
+     */
     protected boolean needsPinning() {
         return false;
     }
@@ -193,7 +205,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         return isWanted() ? running != null || opening != null : running == null && retired;
     }
 
-    /** Begins to open its storage, or retires it. */
+    /** Begins to open the storage of a wanted unit, or retires an unwanted one. */
     final CompletableFuture<?> begin() {
         if (isWanted()) {
             // A unit whose pause cannot be read does not start, so that it sends nothing by mistake.
@@ -261,7 +273,8 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         running = null;
         if (ended != null) {
             try {
-                // A slot is released as soon as its last log closes, which may be too early for the second call.
+                // Save the counters before the stop as well as after it. With Kafka, the lease is released as soon as
+                // the last log closes, so the second save may come too late.
                 saveCounters();
                 boolean owned = isOwned();
                 ended.stop();
@@ -275,7 +288,10 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         }
     }
 
-    /** Unsubscribes, and only stores the messages that its broker session holds. This lasts across rebuilds. */
+    /**
+     * Unsubscribes the unit, so that it stores only the messages that its broker session already holds. The drain
+     * continues if the unit is rebuilt.
+     */
     final void drain() {
         draining = true;
         R present = running;
@@ -284,7 +300,7 @@ public abstract class ManagedUnit<S, R extends RunningUnit> {
         }
     }
 
-    /** Cancels the drain for the next start. */
+    /** Cancels the drain, so that the unit subscribes again at its next start. */
     protected void stay() {
         draining = false;
     }

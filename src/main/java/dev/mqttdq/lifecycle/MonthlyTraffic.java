@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The bytes that the link to each remote has carried in each UTC month, across restarts. To spare flash storage, they
- * are saved when they have grown by a hundredth, once an hour, and at the stop. Each save adds to the stored totals,
- * so instances that share a catalog count together. Thread-safe; reading never waits for a save.
+ * The bytes that the link to each remote has carried in each UTC month, across restarts. To reduce the wear on flash
+ * storage, they are saved only when they have grown by one percent, once an hour, and at the stop. Each save adds to
+ * the stored totals, so instances that share a catalog count together. Thread-safe; reading never waits for a save.
  */
 public final class MonthlyTraffic implements AutoCloseable {
 
@@ -34,7 +34,10 @@ public final class MonthlyTraffic implements AutoCloseable {
     private static final String KEY = "link-bytes.properties";
     private static final int VERSION = 1;
 
-    /** More than the two that are shown, so that a wrong clock displaces neither. */
+    /**
+     * The number of months that are stored. Only two are shown, but more are kept so that entries from a wrong system
+     * clock do not displace those two.
+     */
     private static final int KEPT_MONTHS = 4;
 
     private static final int SAVED_GROWTH_DIVISOR = 100;
@@ -44,9 +47,11 @@ public final class MonthlyTraffic implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * @param stored by {@code <month>/<remote>}
-     * @param unsaved likewise
-     * @param metered the readings of the meters up to which the other two count, by remote
+     * The byte counts at one moment.
+     *
+     * @param stored the counts in the catalog, by {@code <month>/<remote>}
+     * @param unsaved the bytes counted since the last save, with the same keys
+     * @param metered the reading of each remote's byte meter up to which its bytes are included in the other two maps
      */
     private record Totals(Map<String, Long> stored, Map<String, Long> unsaved, Map<String, Long> metered) {}
 
@@ -75,7 +80,7 @@ public final class MonthlyTraffic implements AutoCloseable {
         totals = new Totals(load(), Map.of(), Map.of());
     }
 
-    /** By remote. */
+    /** The bytes of the current month, by remote. */
     public Map<String, Long> thisMonth() {
         return of(month());
     }
@@ -108,7 +113,7 @@ public final class MonthlyTraffic implements AutoCloseable {
         return new Totals(before.stored, sum(before.unsaved, added, 1), metered);
     }
 
-    /** Omits zeros. */
+    /** Adds the second map to the first, or subtracts it if the sign is -1. Entries that come to zero are omitted. */
     private static Map<String, Long> sum(Map<String, Long> some, Map<String, Long> others, int sign) {
         Map<String, Long> sums = new TreeMap<>(some);
         others.forEach((key, bytes) -> sums.merge(key, sign * bytes, Long::sum));

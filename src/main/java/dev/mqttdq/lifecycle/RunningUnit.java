@@ -10,12 +10,15 @@ public interface RunningUnit extends QueueContents {
     void start();
 
     /**
-     * Unsubscribes, stores the messages in its broker session and ends that session. Delivery continues. May precede
-     * the start.
+     * Unsubscribes, stores the messages that the broker session still holds, and ends that session. Delivery continues.
+     * It may be called before {@link #start}.
      */
     void leave();
 
-    /** Blocks for a few seconds at most. Stored messages stay on disk. */
+    /**
+     * Stops receiving and delivering, and closes the storage. Blocks for a few seconds at most. Stored messages stay on
+     * disk.
+     */
     void stop() throws InterruptedException;
 
     /** Pauses or resumes delivery; does nothing if that is its state already. */

@@ -44,7 +44,7 @@ public final class StoredCounters {
                         countersKey, JsonMapper.shared().writeValueAsBytes(counts), Catalog.Durability.BEST_EFFORT);
                 savedSettlements = settlements;
             } catch (StorageException e) {
-                // Counters must not prevent a handover.
+                // Only log the failure, because unsaved counters must not prevent a handover.
                 log.warn(
                         "Cannot save {}: {}; the counters may be too low after a takeover",
                         countersKey,

@@ -22,7 +22,10 @@ public final class StoredPause {
     private final Catalog catalog;
     private final String key;
 
-    /** Spares the status a disk access. A shared catalog is in memory already, and other instances change it. */
+    /**
+     * The cached pause, so that a status request needs no disk access. It is not used with a shared catalog, which is
+     * in memory already and which other instances may change.
+     */
     private volatile @Nullable Pause cached;
 
     private boolean loaded;
@@ -32,7 +35,7 @@ public final class StoredPause {
         this.key = key;
     }
 
-    /** Reads the pause of an earlier process, once. Throws {@link StorageException} if that fails. */
+    /** Reads the stored pause, unless that was done already. Throws {@link StorageException} if the read fails. */
     public void load() {
         if (!loaded) {
             cached = read();
@@ -62,7 +65,8 @@ public final class StoredPause {
     }
 
     /**
-     * Pauses the unit, or resumes it if the argument is null. A unit that is paused already keeps the first details.
+     * Pauses the unit, or resumes it if the argument is null. A unit that is paused already keeps the time and the user
+     * of its first pause.
      *
      * @throws StorageException if the change cannot be stored. Unless the catalog is shared, it applies nevertheless
      *     until the process ends.
