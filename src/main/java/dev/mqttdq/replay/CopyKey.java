@@ -8,17 +8,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key of a delivered message's copy.
+ * The record key of a delivered message's copy. It holds the message's arrival time, and in version 2 also the QoS and
+ * the MQTT version with which the message was delivered.
  *
  * <pre>
  * version 1   1768471200000         the arrival time alone
  * version 2   +000001768471200000   a plus, (4 × QoS + index in VERSIONS) zeros, and the arrival time
  * </pre>
  *
- * The record is written as leading zeros, because releases before 0.17.0 parse the whole key as a number. They must
- * still read it when they take over a bridge during a rolling upgrade.
+ * The QoS and the version are encoded in the number of leading zeros, because releases before 0.17.0 parse the whole
+ * key as a number. They must still read it when they take over a bridge during a rolling upgrade.
  *
- * @param how null in version 1
+ * @param how how the message was delivered; null in version 1
  */
 public record CopyKey(long arrivalMillis, @Nullable DeliveryRecord how) {
 
@@ -40,7 +41,7 @@ public record CopyKey(long arrivalMillis, @Nullable DeliveryRecord how) {
         return new CopyKey(arrivalMillis, new DeliveryRecord(qos, VERSIONS.get(zeros % VERSIONS.size())));
     }
 
-    /** Why the message may not have arrived; null if the remote has accepted it. */
+    /** Why the message may not have reached the remote; null if the remote has accepted it. */
     public @Nullable String doubt() {
         return how == null ? "sent; a confirmation was not recorded" : how.doubt();
     }

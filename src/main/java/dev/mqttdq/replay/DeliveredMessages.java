@@ -48,20 +48,39 @@ public final class DeliveredMessages {
     private static final String NO_ROOM =
             "there is no space for copies: the volume has less than 128 MB free, or the backlog fills the queue's limit";
 
-    /** Connectors append concurrently, so the delivery times are not strictly ordered. */
+    /**
+     * The margin that a search by delivery time allows, because connectors append concurrently and the times are not
+     * strictly ordered.
+     */
     private static final long DISORDER_MILLIS = 10_000;
 
-    /** @param message with its original arrival time */
+    /**
+     * A kept copy.
+     *
+     * @param message the message with its original arrival time
+     */
     public record DeliveredMessage(long offset, ApplicationMessage message, long deliveredAtMillis) {}
 
-    /** @param next where to continue; null after the last message */
+    /**
+     * One page of copies.
+     *
+     * @param next the offset at which to continue; null after the last message
+     */
     public record Page(
             List<DeliveredMessage> entries, @Nullable Long next) {}
 
-    /** @param next where to continue; null after the last message */
+    /**
+     * The result of deleting one page of copies.
+     *
+     * @param next the offset at which to continue; null after the last message
+     */
     public record Deleted(int messages, @Nullable Long next) {}
 
-    /** @param bytes of the topics and payloads */
+    /**
+     * The amount of a selection of copies.
+     *
+     * @param bytes the total size of their topics and payloads
+     */
     public record Size(long messages, long bytes) {
 
         static final Size NONE = new Size(0, 0);
@@ -77,7 +96,10 @@ public final class DeliveredMessages {
         }
     }
 
-    /** The offsets in which a range can have messages, without those that are delivered later. */
+    /**
+     * The offsets that can hold the messages of a {@link ReplayRange}. The exclusive end is fixed when the span is
+     * computed, so messages that are delivered later are not part of it.
+     */
     public record Span(long first, long end) {}
 
     private final String bridge;
@@ -94,7 +116,11 @@ public final class DeliveredMessages {
 
     private volatile long keepingSinceMillis;
 
-    /** @param callbacks continues a search between two reads */
+    /**
+     * Takes the partition that holds the copies.
+     *
+     * @param callbacks the executor on which a search continues after each read
+     */
     DeliveredMessages(
             String bridge, PartitionQueue partition, InstantSource clock, LongSupplier nanoTime, Executor callbacks) {
         this.bridge = bridge;
@@ -104,7 +130,11 @@ public final class DeliveredMessages {
         skipped = new RepeatedWarning(nanoTime);
     }
 
-    /** @param maxBytes of their share of the files */
+    /**
+     * The settings for the partition of a running bridge's copies.
+     *
+     * @param maxBytes the disk space that the copies may take
+     */
     public static PartitionSettings settings(StorageSettings queue, long maxBytes) {
         return settings(queue, maxBytes, queue.keepDelivered().toMillis());
     }
@@ -136,7 +166,8 @@ public final class DeliveredMessages {
     /**
      * Evicts the oldest messages beyond this size.
      *
-     * @param replaying suspends the age limit, so that no message expires before its turn
+     * @param replaying whether a replay is active; that suspends the age limit, so that no copy expires before it is
+     *     replayed
      */
     void limit(StorageSettings queue, long maxBytes, boolean replaying) {
         hasRoom = maxBytes > 0;
@@ -149,22 +180,27 @@ public final class DeliveredMessages {
         return hasRoom ? snapshot().problem() : NO_ROOM;
     }
 
-    /** The delivered messages since the bridge started that got no copy. */
+    /** The number of messages that were delivered since the bridge started, and of which no copy was kept. */
     long notKept() {
         return notKept.sum();
     }
 
-    /** Copies from before this time are missing. It may lie ahead, and then counts as now. */
+    /**
+     * Records that an earlier run of the bridge left out copies up to this time. A time in the future counts as now.
+     */
     public void noteEarlierGap(long millis) {
         keepingSinceMillis = Math.min(millis, clock.millis());
     }
 
-    /** The last time before which a delivered message got no copy; 0 if there is none. */
+    /** The latest time up to which copies are known to be missing; 0 if none is missing. */
     long gapMillis() {
         return Math.max(lastSkipMillis, keepingSinceMillis);
     }
 
-    /** The delivery time from which on no message is known to be missing; 0 if none is. */
+    /**
+     * The delivery time from which on the copies are complete, considering both skipped and evicted ones; 0 if none is
+     * missing.
+     */
     public CompletableFuture<Long> completeFromMillis() {
         return partition
                 .endOffset()
@@ -181,7 +217,7 @@ public final class DeliveredMessages {
         return partition.snapshot();
     }
 
-    /** Keeps a message, unless it is itself a copy of an earlier one. */
+    /** Keeps a copy of a delivered message. A message that was itself replayed or restored from a copy gets none. */
     void add(StoredMessage delivered, DeliveryRecord how) {
         // An imported message is sent like a replayed one, but is stored with its original arrival time.
         boolean replayed = delivered.firstArrivalMillis() != delivered.message().arrivedAtMillis();
@@ -222,7 +258,10 @@ public final class DeliveredMessages {
         skipped.warn(log, "{}: a delivered message is not kept for a replay: {}", bridge, cause);
     }
 
-    /** No message is delivered before it is received, so all that were delivered before the range can be skipped. */
+    /**
+     * Finds the offsets to read for a range. No message is delivered before it is received, so all copies that were
+     * delivered before the range begins can be skipped.
+     */
     public CompletableFuture<Span> span(ReplayRange range) {
         return partition
                 .endOffset()
@@ -243,7 +282,7 @@ public final class DeliveredMessages {
     }
 
     /**
-     * Reads the start of a span, and returns its messages of the range that may be sent.
+     * Reads the first page of a span, and returns those of its messages that are in the range and may still be sent.
      *
      * @param sendable whether the bridge's settings still allow a message to be sent
      */
@@ -251,7 +290,10 @@ public final class DeliveredMessages {
         return read(span, entry -> range.contains(entry) && sendable.test(entry.message.correctedBy(clock)));
     }
 
-    /** Deletes the messages of the range at the start of a span, including those that are too old for a replay. */
+    /**
+     * Deletes the messages of the range that are in the first page of a span, including those that are too old for a
+     * replay.
+     */
     public CompletableFuture<Deleted> delete(ReplayRange range, Span span) {
         return read(span, range::contains)
                 .thenCompose(page -> partition
@@ -293,7 +335,9 @@ public final class DeliveredMessages {
                 stored.message().arrivedAtMillis());
     }
 
-    /** Cancelling the result ends the search. */
+    /**
+     * Counts the messages of the range that may still be sent, and their bytes. Cancelling the result ends the search.
+     */
     CompletableFuture<Size> measure(ReplayRange range, Span span, Predicate<ApplicationMessage> sendable) {
         CompletableFuture<Size> result = new CompletableFuture<>();
         measure(range, span, sendable, Size.NONE, result);

@@ -24,7 +24,7 @@ import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Sends a range of kept messages again. It appends a small chunk to the bridge's queue whenever nothing else waits
- * there, so live messages go first, and batching, retries and dead letters apply as to any message. Belongs to the
+ * there, so live messages go first, and batching, retries and dead letters apply as to any message. Confined to the
  * bridge's ingress loop.
  */
 final class Replay {
@@ -33,7 +33,10 @@ final class Replay {
 
     private static final Duration CHECK = Duration.ofMillis(20);
 
-    /** A live message waits behind one chunk, so its size follows what the link sends in about this time. */
+    /**
+     * Chunks are sized so that the link sends one in about this time, because a live message may have to wait behind
+     * one chunk.
+     */
     private static final long CHUNK_NANOS = Duration.ofMillis(500).toNanos();
 
     private static final long MIN_CHUNK_WEIGHT = 2 << 10;
@@ -48,13 +51,13 @@ final class Replay {
     private final AtomicReference<ReplayProgress> progress;
     private final Deque<DeliveredMessages.DeliveredMessage> read = new ArrayDeque<>();
 
-    /** What is left to read; null at the end. */
+    /** The offsets that are still to be read; null once all have been read. */
     private DeliveredMessages.@Nullable Span unread;
 
     private long chunkWeight = 2 * MIN_CHUNK_WEIGHT;
     private long chunkAt;
 
-    /** The messages of the last chunk, until they have left the queue. */
+    /** The number of messages in the last chunk; 0 once they have left the bridge's queue. */
     private int chunkMessages;
 
     /** The arrival times that the first and the last chunk got in the bridge's queue. */
@@ -62,7 +65,7 @@ final class Replay {
 
     private long lastChunkMillis;
 
-    /** Whether the range begins before the kept messages are complete. */
+    /** Whether the range includes a time for which copies are missing. */
     private boolean incomplete;
 
     private volatile CompletableFuture<?> counting = new CompletableFuture<>();
@@ -83,15 +86,15 @@ final class Replay {
         progress = new AtomicReference<>(new ReplayProgress(range, State.COUNTING, 0, 0, 0, 0, null));
     }
 
-    /** Any thread may call. */
+    /** The current progress. Thread-safe. */
     ReplayProgress progress() {
         return Objects.requireNonNull(progress.get());
     }
 
     /**
-     * Any thread may call.
+     * Counts the messages of the range, and then begins to send them. Thread-safe.
      *
-     * @param previewed the span of a preview; null for all that is kept now
+     * @param previewed the span that a preview showed; null to use all copies that are kept now
      */
     void start(DeliveredMessages.@Nullable Span previewed) {
         then(kept.completeFromMillis(), from -> {
@@ -112,7 +115,10 @@ final class Replay {
         });
     }
 
-    /** A replayed message was delivered, perhaps one that a cancelled replay left in the queue. Any thread may call. */
+    /**
+     * Counts a replayed message that was delivered. One that a cancelled earlier replay left in the queue is recognized
+     * by its arrival time, and is not counted. Thread-safe.
+     */
     void delivered(ApplicationMessage message) {
         if (message.arrivedAtMillis() >= firstChunkMillis) {
             update(now -> new ReplayProgress(
@@ -120,7 +126,7 @@ final class Replay {
         }
     }
 
-    /** Any thread may call. Messages that are already queued are still sent. */
+    /** Ends the replay. Messages that are already in the bridge's queue are still sent. Thread-safe. */
     void end(State state, @Nullable String reason) {
         ReplayProgress before = update(now ->
                 new ReplayProgress(range, state, now.messages(), now.bytes(), now.sent(), now.delivered(), reason));
@@ -136,7 +142,7 @@ final class Replay {
         }
     }
 
-    /** Changes nothing once it has ended. Returns the progress before. */
+    /** Updates the progress, unless the replay has ended. Returns the progress before the update. */
     private ReplayProgress update(UnaryOperator<ReplayProgress> change) {
         return progress.getAndUpdate(now -> now.state().isActive() ? change.apply(now) : now);
     }
@@ -191,9 +197,13 @@ final class Replay {
         }
     }
 
-    /** Messages may leave the queue as dead letters or be dropped, so only their acknowledgements count. */
+    /**
+     * Ends the replay once its last chunk is settled. Success is judged by the acknowledgements, because a message can
+     * also leave the queue by being dropped or dead-lettered.
+     */
     private void finish() {
-        // Read in this order, because a delivery is counted before its message is settled.
+        // Check the queue before reading the progress. A delivery is counted before its message is settled, so in this
+        // order no delivery is missed.
         boolean settled = target.isSettledThrough(lastChunkMillis);
         ReplayProgress now = progress();
         if (!settled && now.delivered() < now.sent()) {
@@ -213,7 +223,10 @@ final class Replay {
         end(losses.isEmpty() ? State.DONE : State.FAILED, losses.isEmpty() ? null : String.join("; ", losses));
     }
 
-    /** A chunk is also a small part of a partition, so that it cannot cause an overflow by itself. */
+    /**
+     * Doubles or halves the chunk size, depending on how long the last chunk took. A chunk never exceeds a sixteenth of
+     * a partition's limit, so that it cannot cause an overflow by itself.
+     */
     private void resizeChunk(long tookNanos) {
         long wanted = chunkWeight;
         if (tookNanos < CHUNK_NANOS / 2) {
@@ -234,7 +247,7 @@ final class Replay {
             ApplicationMessage original = read.remove().message();
             ApplicationMessage corrected = original.correctedBy(clock);
             if (target.allows(corrected, now)) {
-                // It arrives anew, so that it does not count as an old backlog.
+                // The message gets a new arrival time, so that it does not count as an old backlog.
                 MessageProperties remaining =
                         corrected.unexpired(now).orElseThrow().properties();
                 CompletableFuture<Void> written = new CompletableFuture<>();

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a replay.
  *
- * @param messages in its range; 0 while they are counted
- * @param sent those that were passed to the bridge's connections
- * @param delivered those that the remote has acknowledged
- * @param reason why it waits or has failed; otherwise null
+ * @param messages the number of messages in the range; 0 while they are being counted
+ * @param sent the number of messages that were passed to the bridge's connections
+ * @param delivered the number of messages that the remote has acknowledged
+ * @param reason why the replay waits or has failed; otherwise null
  */
 public record ReplayProgress(
         ReplayRange range,

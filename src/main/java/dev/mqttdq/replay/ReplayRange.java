@@ -6,8 +6,8 @@ import dev.mqttdq.message.TopicFilter;
  * Selects the kept messages that were received or delivered within a period. After an outage those times differ, and an
  * operator may know either.
  *
- * @param fromMillis inclusive, by the message clock
- * @param toMillis exclusive
+ * @param fromMillis the start of the period, inclusive, by the clock that stamps the messages
+ * @param toMillis the end of the period, exclusive
  * @param topic matches source topics; here {@code #} also matches those that start with {@code $}
  */
 public record ReplayRange(long fromMillis, long toMillis, TopicFilter topic) {

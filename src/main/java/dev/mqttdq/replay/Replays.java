@@ -17,20 +17,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The kept messages of one running bridge: their share of the disk, and at most one replay at a time. Thread-safe. */
+/**
+ * Manages the copies that one running bridge keeps of its delivered messages. It limits their disk space, and runs at
+ * most one replay of them at a time. Thread-safe.
+ */
 public final class Replays {
 
     private static final Logger log = LoggerFactory.getLogger(Replays.class);
 
     private static final Duration SPACE_CHECK = Duration.ofSeconds(1);
 
-    /** What stays free on the volume, for the backlog to grow until the next check. */
+    /** The space that the copies leave free on the volume, so that the backlog can grow until the next check. */
     private static final long HEADROOM_BYTES = 128L << 20;
 
-    /** While copies are skipped, the saved gap runs this far ahead, which limits the writes. */
+    /**
+     * A <i>gap</i> is the time up to which copies are missing. While copies are being skipped, the saved gap is set
+     * this far into the future, so that it need not be written again for each skipped copy.
+     */
     private static final Duration GAP_MARGIN = Duration.ofMinutes(1);
 
-    /** The bridge, as a replay needs it. */
+    /** The operations of the bridge that a replay needs. */
     public interface Target {
 
         BridgeSettings settings();
@@ -70,8 +76,10 @@ public final class Replays {
     }
 
     /**
-     * @param oldestDeliveryMillis 0 if none is kept
-     * @param skipped delivered messages since the bridge started that got no copy
+     * Statistics of the kept copies.
+     *
+     * @param oldestDeliveryMillis the delivery time of the oldest copy; 0 if none is kept
+     * @param skipped the number of messages that were delivered since the bridge started, and of which no copy was kept
      */
     public record Kept(
             long messages,
@@ -86,11 +94,11 @@ public final class Replays {
     private final ClientRuntime runtime;
     private final AtomicReference<@Nullable Replay> latest = new AtomicReference<>();
 
-    // The limits that were last applied. They belong to the loop.
+    // The limits that were last applied. These fields are confined to the bridge's loop.
     private long limit = Long.MAX_VALUE;
     private boolean replaying;
 
-    // These belong to the loop too.
+    // These fields are confined to the bridge's loop too.
     private long savedGapMillis;
     private boolean savingGap;
 
@@ -115,13 +123,17 @@ public final class Replays {
         kept.add(message, how);
     }
 
-    /** Keeps evicting what the backlog or the volume needs, until the bridge's loop is closed. */
+    /**
+     * Evicts copies when the backlog or the volume needs their space. The check repeats until the bridge's loop is
+     * closed.
+     */
     public void watchSpace() {
         CompletableFuture.supplyAsync(
                         target::freeBytes, runtime.network().platform().blockingTasks())
                 .whenCompleteAsync(
                         (free, failure) -> {
-                            // If the volume cannot be measured, the kept messages stop growing.
+                            // If the free space cannot be measured, assume that only the headroom is free, so that the
+                            // copies stop growing.
                             limitToRoom(failure == null ? free : OptionalLong.of(HEADROOM_BYTES));
                             saveGap();
                             runtime.loop().schedule(SPACE_CHECK, this::watchSpace);
@@ -129,7 +141,10 @@ public final class Replays {
                         runtime.loop()::execute);
     }
 
-    /** A task of its own, so that a data directory that hangs does not stop the eviction on another volume. */
+    /**
+     * Saves the time up to which copies are missing. The write is a separate task, so that a data directory that hangs
+     * does not stop the eviction of copies on another volume.
+     */
     private void saveGap() {
         long gap = kept.gapMillis();
         if (savingGap || gap <= savedGapMillis) {
@@ -161,7 +176,7 @@ public final class Replays {
         if (freeBytes.isPresent()) {
             room = Math.min(room, (double) kept.snapshot().bytesOnDisk() + freeBytes.getAsLong() - HEADROOM_BYTES);
         }
-        // Evicted copies stay on disk until their whole segment is deleted.
+        // Leave room for one more segment, because evicted copies stay on disk until their whole segment is deleted.
         double evictedBytes = Math.min(room / 2, DeliveredMessages.segmentBytes(settings.queue()));
         applyLimit((long) Math.max(0, room - evictedBytes));
     }
@@ -185,12 +200,12 @@ public final class Replays {
                 kept.problem());
     }
 
-    /** What a replay of this span would send. Cancelling the result ends the search. */
+    /** Counts the messages that a replay of this span would send. Cancelling the result ends the search. */
     public CompletableFuture<DeliveredMessages.Size> preview(ReplayRange range, DeliveredMessages.Span span) {
         return kept.measure(range, span, this::isSendable);
     }
 
-    /** The first page of the same messages. */
+    /** The first page of the messages that a replay of this span would send. */
     public CompletableFuture<DeliveredMessages.Page> read(ReplayRange range, DeliveredMessages.Span span) {
         return kept.read(range, span, this::isSendable);
     }
@@ -200,7 +215,7 @@ public final class Replays {
     }
 
     /**
-     * Returns false if another replay is active.
+     * Starts a replay. Returns false if another one is active.
      *
      * @param previewed the span of a preview, which excludes the messages that were delivered since; null for all that
      *     is kept now
