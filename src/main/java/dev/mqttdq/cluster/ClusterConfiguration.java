@@ -33,7 +33,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 
-/** Wires this instance and the view over all. */
+/** Creates the beans that represent this instance, reach its peers, and combine their status. */
 @Configuration(proxyBeanMethods = false)
 class ClusterConfiguration {
 
@@ -100,7 +100,10 @@ class ClusterConfiguration {
         return new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
     }
 
-    /** Everybody who wants the bridges of all instances gets them from here. */
+    /**
+     * The view of the whole cluster, which every user of {@link ClusterViews} gets. With shared storage, the engine
+     * supplies the peers, and bridges that no instance reports are added.
+     */
     @Bean
     @Primary
     ClusterViews peerViews(

@@ -29,19 +29,26 @@ import org.springframework.core.annotation.Order;
 
 /**
  * Any pod but the first. It stays in standby until it is in the peer list and the first replica uses shared
- * subscriptions. Connecting earlier would take over that replica's sessions or duplicate its messages.
+ * subscriptions. If it connected to the brokers earlier, it would take over the first replica's sessions, or both would
+ * receive the same messages.
  */
 final class AdditionalReplica extends Replica {
 
     private static final Logger log = LoggerFactory.getLogger(AdditionalReplica.class);
 
-    /** After this long, duplicates are better than a replica that never starts. */
+    /**
+     * After waiting this long for the first replica, the pod joins anyway, because duplicates are better than a replica
+     * that never starts.
+     */
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(5);
 
     private final ScaleDown scaleDown;
     private final ShutdownDrain drain;
     private final ListenerSources listener;
-    /** Keeps the last count of a unit that has stopped: its dead letters stay on this volume. */
+    /**
+     * The number of dead letters of each bridge and queue. The last count of a stopped one is kept, because its dead
+     * letters stay on this volume.
+     */
     private final Map<String, Long> deadLetters = new HashMap<>();
 
     private String standbyReason = "";
@@ -56,9 +63,10 @@ final class AdditionalReplica extends Replica {
         this.drain = drain;
         this.listener = listener;
         waitingSince = context.nanoTime().getAsLong();
-        // Outside cluster mode, this pod would use the first replica's client IDs.
+        // Never leave cluster mode: without it, this pod would use the first replica's client IDs.
         context.configurations().holdClusterMode(true);
-        // A restarted member must not wait: the broker is already queueing its share.
+        // A member that has merely restarted joins at once, because the broker is already queueing its share of the
+        // messages in its sessions.
         joined = context.cluster().enabled()
                 && context.managers().stream().anyMatch(LifecycleManager::hasBrokerSessions);
         if (!joined) {
@@ -119,8 +127,8 @@ final class AdditionalReplica extends Replica {
         if (address.isEmpty()) {
             return false;
         }
-        // A first replica with an older release or secret is replaced only once this pod is ready, so report ready in
-        // those cases.
+        // Report ready while the first replica runs an older release or has another secret. A rolling update replaces
+        // that replica only once this pod is ready, so waiting would block the update.
         try {
             ReplicaState first = context.client()
                     .ask(address.get(), cluster.timeout())
@@ -135,10 +143,12 @@ final class AdditionalReplica extends Replica {
     }
 
     private void standBy() {
-        // During a rolling update the pod is ready while in standby, so a Service may send devices here.
+        // Make the listener refuse clients. During a rolling update the pod is ready while in standby, so a Service may
+        // send devices here.
         listener.setStandby(true);
         StatefulSetPod pod = context.pod();
-        // Read first, because the confirmation follows the change of the peer list.
+        // Read this flag before the peer list. The list is updated before it is confirmed, so the other order could
+        // take an outdated list for a confirmed one.
         boolean unconfirmed = context.configurations().isUnconfirmed();
         if (pod.isListed(context.cluster())) {
             standBy(Level.INFO, "waiting for " + pod.first() + " to use shared subscriptions");
@@ -173,7 +183,10 @@ final class AdditionalReplica extends Replica {
                         Locale.ROOT, "%d messages, %d dead letters and %d broker sessions", messages, dead, sessions);
     }
 
-    /** Runs on SIGTERM before any phase stops. The management context, a child, publishes this event too. */
+    /**
+     * Drains this pod on SIGTERM if a scale-down removes it, before any bean stops. The management context, which is a
+     * child context, publishes this event too, and is ignored.
+     */
     @EventListener
     @Order(Phases.Shutdown.DRAIN)
     void drainOnShutdown(ContextClosedEvent event) {

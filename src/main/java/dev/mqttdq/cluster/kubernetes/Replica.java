@@ -22,7 +22,7 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 
 /**
- * This pod's role in scaling: {@link FirstReplica} or {@link AdditionalReplica}. Polls its peers on the thread
+ * This pod's role in scaling: {@link FirstReplica} or {@link AdditionalReplica}. It polls its peers on the thread
  * {@code replica}.
  */
 abstract class Replica implements DataPath, AutoCloseable {
@@ -57,7 +57,7 @@ abstract class Replica implements DataPath, AutoCloseable {
         loop = new SerialLoop("replica", context.nanoTime());
     }
 
-    /** One round. May block for the cluster timeout. */
+    /** Polls the peers once, and updates this replica's state. May block for the cluster timeout. */
     abstract void poll();
 
     /** Whether the pod may receive traffic. Thread-safe. */
@@ -68,7 +68,9 @@ abstract class Replica implements DataPath, AutoCloseable {
         loop.execute(() -> loop.repeatFromNow(POLL_INTERVAL, this::poll));
     }
 
-    /** A peer's view; empty if the request fails, which the status API reports. */
+    /**
+     * Requests a peer's view. The result is empty if the request fails; the status API reports that failure separately.
+     */
     final CompletableFuture<Optional<NodeView>> query(ServerAddress peer) {
         return context.client()
                 .ask(peer, context.cluster().timeout())

@@ -33,7 +33,11 @@ final class ReplicaLedger {
 
     private record Content(List<ReplicaRecord> replicas) {}
 
-    /** @param leftover from the replica's final drain report; null if there was no report */
+    /**
+     * One replica in the ledger.
+     *
+     * @param leftover what the replica still held according to its final drain report; null if there was no report
+     */
     private record ReplicaRecord(
             String name, String host, int port, @Nullable String leftover) {}
 

@@ -16,7 +16,7 @@ final class ShutdownDrain {
     private static final Logger log = LoggerFactory.getLogger(ShutdownDrain.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** Added to the drain timeout, for the first replica to record the result. */
+    /** Extra time after the drain timeout, in which the first replica can record the result. */
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(10);
 
     private final Membership membership;
@@ -35,8 +35,8 @@ final class ShutdownDrain {
     }
 
     /**
-     * Blocks until the first replica has recorded the result of the drain, or until the timeout. A restart drains
-     * nothing.
+     * Drains this pod if a scale-down removes it; a restart drains nothing. Blocks until the first replica has recorded
+     * the result of the drain, or until the timeout.
      */
     void runIfLeaving(BooleanSupplier recorded) {
         if (timeout.isZero()) {

@@ -53,7 +53,8 @@ class StatefulSetConfiguration {
     @Bean
     Replica replica(
             Replica.Context context, ScaleDown scaleDown, ShutdownDrain drain, Flows flows, MeterRegistry meters) {
-        // A Pending pod is no scrape target, so only the others can report that it is missing.
+        // Prometheus cannot scrape a Pending pod, so the other pods export the expected number of replicas, from which
+        // an alert can tell that one is missing.
         Gauge.builder(
                         "mqtt_dq_cluster_configured_replicas",
                         () -> Math.max(1, context.cluster().peers().size()))

@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Reaches the instance that runs a bridge in a shared engine. Thread-safe. */
 public final class BridgeOwners {
-    /** This timeout exceeds the longest verification. */
+    /**
+     * The timeout for requests other than GET. It exceeds the duration of the longest end-to-end verification of a
+     * bridge.
+     */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
@@ -28,12 +31,17 @@ public final class BridgeOwners {
         this.client = client;
     }
 
-    /** Whether this instance can answer for the bridge, if only to say that it is unknown. */
+    /**
+     * Whether this instance can answer a request about the bridge: it owns the bridge, or the bridge does not exist.
+     */
     public boolean isHere(String bridge) {
         return bridges.unit(bridge).map(ownership::isLocal).orElse(true);
     }
 
-    /** Fails with the reason if there is no owner or it does not respond. */
+    /**
+     * Forwards a request to the instance that owns the bridge. Fails with the reason if there is no owner or it does
+     * not respond.
+     */
     public CompletableFuture<Response> send(String bridge, Request request) {
         LogId unit = bridges.unit(bridge).orElseThrow(() -> new UnknownBridgeException(bridge));
         Ownership.Member owner = ownership.owner(unit);

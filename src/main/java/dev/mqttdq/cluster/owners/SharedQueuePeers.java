@@ -62,10 +62,16 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
 
     private static final JsonMapper JSON = JsonMapper.shared();
 
-    /** This timeout exceeds that of a read, because creating a queue waits for the local broker's SUBACK. */
+    /**
+     * The timeout for requests other than GET. It is longer than that of a read, because creating a queue waits for the
+     * local broker's SUBACK.
+     */
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(20);
 
-    /** Longer than the interval between polls. A peer that has left is not polled again. */
+    /**
+     * How long a peer's report of failing relays stays valid, which is longer than the interval between polls. Reports
+     * must expire, because a peer that has left is not polled again.
+     */
     private static final Duration REPORT_LIFETIME = Duration.ofSeconds(15);
 
     private record RelayReport(Map<String, String> problemsByQueue, long atNanos) {}
@@ -79,7 +85,10 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
     private final Map<ServerAddress, RelayReport> relayReports = new ConcurrentHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    /** Transfers carry its reading, so that the receiver can preserve message ages. */
+    /**
+     * The clock that stamps messages. Each transfer to a peer carries its current time, so that the receiver can
+     * preserve the messages' ages.
+     */
     private final InstantSource messageClock;
 
     private final Engine engine;
@@ -137,7 +146,10 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
         return registry.find(queue).map(definition -> engine.queueLog(definition.id()));
     }
 
-    /** Any instance with a current registry can create a queue, or say that it does not exist. */
+    /**
+     * A queue that does not exist counts as this instance's while the engine is available, because any instance with a
+     * current registry can create the queue, or answer that it does not exist.
+     */
     @Override
     public Owner ownerOf(String queue) {
         LogId unit = unit(queue).orElse(null);
@@ -155,15 +167,18 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
         return true;
     }
 
-    /** Includes a local queue, which may have moved here while dead letters were waiting for it. */
+    /**
+     * True whenever the queue has an owner, even if that is this instance: the queue may have moved here while dead
+     * letters were waiting to be sent to it.
+     */
     @Override
     public boolean acceptsTransfers(String queue) {
         return unit(queue).map(ownership::owner).isPresent();
     }
 
     /**
-     * Without a known owner, consumers wait at all peers. That also serves them while this instance is cut off from the
-     * engine.
+     * The listener of the queue's owner. If no owner is known, returns the listeners of all peers, so that consumers
+     * are served wherever the queue runs, even while this instance is cut off from the engine.
      */
     @Override
     public List<PeerListenerEndpoint> endpoints(String queue) {
@@ -211,7 +226,8 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
     }
 
     /**
-     * Each listener routes by its own copy of the registry, and acknowledges without a queue that it does not know yet.
+     * Whether the listeners of all peers know this queue. Each listener routes by its own copy of the registry, and
+     * until that has the queue, it acknowledges publishes without storing them there.
      */
     private CompletableFuture<Boolean> isRoutedByPeers(String name) {
         QueueDefinition queue = registry.find(name).orElse(null);
@@ -238,7 +254,7 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
         return queue.settings().sourceName().equals(BrokerSettings.LISTENER);
     }
 
-    /** Changes if a queue is renamed, or deleted and created again. */
+    /** An identifier for the queue that changes if the queue is renamed, or deleted and created again. */
     private static String routeOf(QueueDefinition queue) {
         return queue.name() + "/" + queue.id();
     }
@@ -263,7 +279,7 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
         loop.execute(polling::runSoon);
     }
 
-    /** Completes with null if the peer does not respond. */
+    /** Requests the state of a peer's queues. The result is null if the peer does not respond. */
     private CompletableFuture<@Nullable QueueNode> stateOf(ServerAddress peer, Duration timeout) {
         return client.queues(peer, timeout)
                 .thenApply(node -> recordRelayProblems(peer, node))

@@ -27,7 +27,10 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
         failed = failed.stream().sorted(Comparator.comparing(FailedNode::node)).toList();
     }
 
-    /** Adds the removed replicas that still hold data to the failed nodes: the totals lack their messages. */
+    /**
+     * Adds the removed replicas that still hold data to the failed nodes, because the totals do not include their
+     * messages.
+     */
     ClusterView withRemovedReplicas() {
         Stream<FailedNode> removed = responded.stream()
                 .flatMap(node -> Stream.ofNullable(node.replica()))
@@ -36,7 +39,12 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
                 responded, Stream.concat(failed.stream(), removed).toList(), timeout);
     }
 
-    /** Adds to one node the bridges that no node reported, so that a bridge does not disappear with its owner. */
+    /**
+     * Adds the bridges that no node has reported to the node named {@code self}, so that a bridge does not disappear
+     * from the view when its owner fails.
+     *
+     * @param allExcept returns the configured bridges other than those with the given names
+     */
     public ClusterView withUnreported(String self, Function<Set<String>, List<BridgeSnapshot>> allExcept) {
         List<BridgeSnapshot> missing =
                 allExcept.apply(bridges().stream().map(BridgeSnapshot::name).collect(Collectors.toSet()));
@@ -77,7 +85,7 @@ public record ClusterView(List<NodeView> responded, List<FailedNode> failed, Dur
         return bridges().stream().filter(bridge -> bridge.name().equals(name)).findFirst();
     }
 
-    /** Each prefixed with the name of its node. */
+    /** The problems of all nodes' storage engines, each prefixed with the name of its node. */
     public List<String> engineProblems() {
         return responded.stream()
                 .flatMap(node -> node.engineProblems().stream().map(problem -> node.node() + ": " + problem))

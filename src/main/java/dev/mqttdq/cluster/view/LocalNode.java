@@ -12,7 +12,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** This instance, which is also the whole view if there are no peers. Thread-safe and non-blocking. */
+/**
+ * Reports the state of this instance. Without peers, that is also the view of the whole cluster. Thread-safe and
+ * non-blocking.
+ */
 public final class LocalNode implements ClusterViews {
 
     private final String name;
@@ -24,7 +27,7 @@ public final class LocalNode implements ClusterViews {
     private volatile @Nullable ReplicaState replica;
     private volatile Optional<Engine> engine = Optional.empty();
 
-    /** Starts counting the uptime. The timeout is the one that the view reports for peers. */
+    /** Starts counting the uptime. The timeout is not used here; it is only reported in the {@link ClusterView}. */
     public LocalNode(String name, Supplier<List<BridgeSnapshot>> bridges, InstantSource clock, Duration timeout) {
         this.name = name;
         this.bridges = bridges;

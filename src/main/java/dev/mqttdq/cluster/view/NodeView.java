@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param bridges every configured bridge
  * @param replica its state in a StatefulSet; null elsewhere and from older releases
  * @param engineProblems the problems of its storage engine
- * @param problems its other warnings that prevent the status ok; only peers get them
- * @param queueProblems of the queues that it owns; only peers get them
+ * @param problems its other warnings that degrade its status; filled only in the view that is sent to peers
+ * @param queueProblems the problems of the queues that it owns; filled only in the view that is sent to peers
  */
 public record NodeView(
         @JsonSetter(nulls = Nulls.FAIL) String node,

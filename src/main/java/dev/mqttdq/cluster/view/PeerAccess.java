@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * How peers authenticate to each other. The cluster secret grants access to status and message queues.
  *
  * @param secret the current cluster secret; empty if none is configured
- * @param fallback the Authorization header to send to itself by an instance without a cluster
+ * @param fallback the Authorization header that is used if no secret is configured, so that an instance can still query
+ *     itself
  * @param tls the trusted certificates if the REST API uses TLS, otherwise null
  * @param contextPath the prefix of API paths; may be empty
  */
@@ -44,8 +45,8 @@ public record PeerAccess(
     }
 
     /**
-     * Whether the header holds a peer's bearer token, compared in constant time. Passwords go through the throttled
-     * login.
+     * Whether the header holds a peer's bearer token, compared in constant time. A password is never accepted here,
+     * because passwords must go through the login that throttles wrong guesses.
      */
     public boolean admits(@Nullable String authorization) {
         return authorization != null

@@ -36,10 +36,12 @@ import tools.jackson.databind.json.JsonMapper;
 public final class PeerClient implements AutoCloseable {
 
     private static final int MAX_ANSWER_BYTES = 16 << 20;
-    /** Forwarded responses include exports of large messages. */
+    /**
+     * The size limit for responses to forwarded requests. It is higher, because they include exports of large messages.
+     */
     private static final long MAX_FORWARDED_BYTES =
             Math.max(MAX_ANSWER_BYTES, Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 4));
-    // Enough that one hanging DNS lookup does not delay the other requests.
+    // There are several threads, so that one hanging DNS lookup does not delay the other requests.
     private static final int THREADS = 4;
     private static final JsonMapper JSON = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -16,14 +16,21 @@ import java.util.function.Supplier;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Sends one request to every instance of a cluster in which each runs its own share of all bridges. Thread-safe. */
+/**
+ * Sends one request to every instance of a disk cluster, in which each instance runs every bridge for its own share of
+ * the messages. Thread-safe.
+ */
 public final class PeerRequests {
 
     private final Supplier<ClusterSettings> settings;
 
     private final PeerClient client;
 
-    /** @param bodies of the successful responses, which can include this instance's own */
+    /**
+     * The results of one request to all instances.
+     *
+     * @param bodies the bodies of the successful responses, which can include this instance's own
+     */
     public record Responses(List<JsonNode> bodies, List<FailedNode> failed) {
 
         public static final Responses NONE = new Responses(List.of(), List.of());

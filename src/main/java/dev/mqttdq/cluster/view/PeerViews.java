@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerViews implements ClusterViews {
 
-    /** Stands for the unknown instances of a cluster without a peer list. */
+    /**
+     * The failed node that is reported if cluster mode is on and the peer list is empty. It stands for the instances
+     * that cannot be queried.
+     */
     static final FailedNode UNLISTED =
             new FailedNode("mqtt-dq.cluster.peers", "is empty; list the host:port of every instance");
 
@@ -66,7 +69,7 @@ public final class PeerViews implements ClusterViews {
 
     private CompletableFuture<ClusterView> begin(ClusterSettings cluster) {
         Duration timeout = cluster.timeout();
-        // Slightly shorter, so that this instance can still respond in time.
+        // Give the peers slightly less time, so that this instance can still respond within the timeout.
         Duration peerTimeout = timeout.minus(timeout.dividedBy(20));
         if (cluster.peers().isEmpty()) {
             return CompletableFuture.completedFuture(new ClusterView(List.of(self.view()), List.of(UNLISTED), timeout));
@@ -83,7 +86,8 @@ public final class PeerViews implements ClusterViews {
     }
 
     /**
-     * Counts each instance once, even if it has two addresses, and this instance whether or not it is in the peer list.
+     * Merges the peers' responses into a view. Each instance counts once, even if it has two addresses. This instance
+     * is included whether or not it is in the peer list.
      */
     private ClusterView view(
             Map<ServerAddress, CompletableFuture<NodeView>> answers, Duration limit, Duration timeout) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * change their name or meaning.
  *
  * @param instance the ID of its process
- * @param queues whether it has any
+ * @param queues whether it has any message queues
  * @param endpoint the endpoint of its listener; null while that accepts no connections
  * @param routed identifies the shared queues that its listener feeds
  * @param relayProblems describes its failing relays, by queue
@@ -27,9 +27,9 @@ public record QueueNode(
     /** The path of this endpoint on the REST API port; only for peers. */
     public static final String PATH = "/api/v5/queues/node";
 
-    /** Receives a batch of outcomes. */
+    /** The path at which the owner of an {@code outcome_queue} receives a batch of outcomes from a peer. */
     public static final String BACKLOG = PATH + "/backlog";
 
-    /** Receives a batch of dead letters. */
+    /** The path at which the owner of a {@code dead_letter_queue} receives a batch of dead letters from a peer. */
     public static final String DEAD_LETTERS = PATH + "/dead-letters/BACKLOG";
 }
