@@ -42,8 +42,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives the sites' status messages for one configuration. Status messages are retained and repeated, so it uses a
- * clean session and QoS 0. Every instance of a cluster has its own, and so knows all sites. Its state belongs to its
- * loop, which may block on storage.
+ * clean session and QoS 0. Every instance of a cluster has its own subscriber, and so knows all sites. The state is
+ * confined to the subscriber's loop, which may block on storage.
  */
 final class FleetSubscriber implements ConnectionListener<SubscribingConnection>, MessageListener {
 
@@ -125,7 +125,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     }
 
     private void clear(String topic, CompletableFuture<?> result, Runnable next) {
-        // The connection is a dedicated one, which has both roles.
+        // The connection is not shared, so it can publish as well as subscribe. This test fails only while there is no
+        // connection.
         if (!(connection instanceof PublishingConnection publisher)) {
             result.completeExceptionally(new IOException("not connected to " + broker.displayName()));
             return;
@@ -145,7 +146,10 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         loop.execute(this::loadAndConnect);
     }
 
-    /** A shared catalog is empty until its engine is available, and saving before that would erase the stored sites. */
+    /**
+     * Waits for the storage engine, loads the stored sites, and connects. A shared catalog is empty until its engine is
+     * available, and saving before that would erase the stored sites.
+     */
     private void loadAndConnect() {
         if (stopped) {
             return;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problem why no reports are received; null while they are
  * @param staleBefore an online site whose last contact is earlier is stale
- * @param skipped the number of unusable messages, for every reason
- * @param lastSkipped topic and cause of the latest one; null if there was none
+ * @param skipped the number of unusable messages, by reason
+ * @param lastSkipped the topic of the latest unusable message, and why it was skipped; null if there was none
  */
 public record FleetView(
         @Nullable String problem,

@@ -33,7 +33,10 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What this instance reports of itself, and headquarters reads as {@link Report.Instance}. */
+/**
+ * The part of this instance's status message that describes the instance as a whole. An instance that monitors the
+ * fleet reads it as {@link Report.Instance}.
+ */
 @Component
 final class OwnReport implements InstanceReport {
 
@@ -82,11 +85,15 @@ final class OwnReport implements InstanceReport {
         this.certificateExpiry = certificateExpiry;
     }
 
-    /** What {@code status} reports, apart from bridges, likely mistakes, and peers, which report for themselves. */
+    /**
+     * The most important problem that the {@code status} command would report; null if there is none. It leaves out the
+     * problems of bridges, advice on likely configuration mistakes, and the problems of peers, which report for
+     * themselves.
+     */
     @Override
     public @Nullable String problem() {
         if (configurations.state().isRejected()) {
-            // Without the causes, which can quote the file, while other sites may read the report.
+            // Do not include the causes. They can quote the configuration file, and other sites may read this report.
             return "the new configuration was rejected";
         }
         return Stream.concat(Stream.ofNullable(engine.problem()), engine.warnings().stream())
@@ -136,12 +143,18 @@ final class OwnReport implements InstanceReport {
         return queues.stream().map(QueueView::stats).mapToLong(count).sum();
     }
 
-    /** A command may wait for a sleeping device, and a last value for its first reader. */
+    /**
+     * Whether an old backlog in this queue is a sign of trouble. It is not for a device's command, which may wait while
+     * the device sleeps, or for a last value, which may wait for its first reader.
+     */
     private static boolean shouldKeepUp(MessageQueueSettings queue) {
         return queue.expectsConsumers() && !queue.lastValue();
     }
 
-    /** Hashes the masked form, which reveals no secret and omits what differs between sites with one file. */
+    /**
+     * Hashes the configuration in the form that the API shows. That form reveals no secret, and leaves out the values
+     * that differ between sites with the same file, so such sites have the same hash.
+     */
     static String hash(Configuration configuration) {
         return ClientIdHash.of(JsonMapper.shared().writeValueAsString(EffectiveConfiguration.of(configuration)));
     }

@@ -16,24 +16,27 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * A site's report of its bridges. Its texts are untrusted, and bounded in length.
  *
- * @param time by the site's clock
+ * @param time when the report was created, by the site's clock
  */
 public record Report(Instant time, String version, List<Bridge> bridges, Instance instance) {
 
     private static final int MAX_BRIDGES = 1_000;
 
-    /** Low enough that the sum over a site's bridges fits into a long. */
+    /** The largest accepted count. It is low enough that the sum over a site's bridges fits into a long. */
     private static final long MAX_COUNT = 1_000_000_000_000_000L;
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,200}");
     private static final Pattern TIME = Pattern.compile("[12]\\d{3}-.{1,40}");
 
-    /** A certificate without an expiry has the year 9999. */
+    /**
+     * The form of a certificate's expiry time. It allows any year, because a certificate that never expires has the
+     * year 9999.
+     */
     private static final Pattern ANY_YEAR = Pattern.compile("\\d{4}-.{1,40}");
 
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
 
-    /** Format 1 of the stored sites has no instance. */
+    /** Supplies a default for a missing instance, because sites that were stored in format version 1 have none. */
     public Report {
         instance = Objects.requireNonNullElse(instance, Instance.UNKNOWN);
     }
@@ -41,15 +44,15 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
     /**
      * The reporting process. Each field is null if the site does not report it.
      *
-     * @param id changes with each start
+     * @param id the ID of the process, which changes with each start
      * @param problem why its status is degraded, apart from its bridges
-     * @param configHash equal for sites with equal bridges, remotes and queues
-     * @param freeBytes on its fullest volume
-     * @param certificateExpiry the earliest of its certificates
+     * @param configHash a hash that is equal for sites with equal bridges, remotes and queues
+     * @param freeBytes the free space on its fullest volume
+     * @param certificateExpiry the earliest expiry among its certificates
      * @param queueWaiting the backlog of its message queues
-     * @param queueOldestAgeMs of the queues whose messages should not wait
-     * @param queues further figures of its message queues
-     * @param linkBytes what the links to all its remotes have carried this month
+     * @param queueOldestAgeMs the age of the oldest message in those queues that consumers should keep up with
+     * @param queues further statistics of its message queues
+     * @param linkBytes the bytes that the links to all its remotes have carried this month
      * @param fallback names the fallback servers that it uses. It is not stored, because it is soon outdated.
      */
     @JsonNaming(SnakeCaseStrategy.class)
@@ -80,7 +83,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
         static final Queues NONE = new Queues(0, 0, null);
     }
 
-    /** The fields are those of the status message. */
+    /** The state of one bridge, with the fields that the status message has for it. */
     @JsonNaming(SnakeCaseStrategy.class)
     public record Bridge(
             String name,
@@ -178,7 +181,7 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
         if (!object.path(field).isString()) {
             throw new IllegalArgumentException(field + " must be text");
         }
-        // The round trip replaces unpaired surrogates, which no output could encode.
+        // Encoding to UTF-8 and back replaces unpaired surrogates, which could not be written to any output.
         return new String(
                 Printable.of(object.path(field).asString()).getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
     }

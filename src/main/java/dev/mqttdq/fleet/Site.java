@@ -17,10 +17,10 @@ import tools.jackson.databind.annotation.JsonNaming;
 /**
  * The last known state of a site.
  *
- * @param name from its topic, never from its payload
+ * @param name taken from the topic of its status message, never from the payload
  * @param lastContact when its last report was published; null without a report
- * @param report its last report, which outlasts its will; null if none was received
- * @param nameShared whether two processes have reported under this name side by side
+ * @param report its last report, which is kept when the site goes offline; null if none was received
+ * @param nameShared whether two processes have reported under this name at the same time
  */
 @JsonNaming(SnakeCaseStrategy.class)
 public record Site(
@@ -30,10 +30,16 @@ public record Site(
         @Nullable Report report,
         @JsonSetter(nulls = Nulls.AS_EMPTY) boolean nameShared) {
 
-    /** The threshold of the alert for old backlogs. */
+    /**
+     * A backlog that is older than this puts the site into {@link Status#BEHIND}. The alert for old backlogs has the
+     * same threshold.
+     */
     private static final Duration BEHIND = Duration.ofMinutes(10);
 
-    /** This is less than the segment files of one bridge can take with the default settings. */
+    /**
+     * Less free space than this counts as low. It is less than the segment files of one bridge can take with the
+     * default settings.
+     */
     private static final long LOW_DISK_BYTES = 256L << 20;
 
     /** A site's status, from worst to best. */
@@ -41,7 +47,7 @@ public record Site(
         OFFLINE,
         /** Marked online, but without a recent report. */
         STALE,
-        /** It has a {@linkplain Site#reason reason} for attention. */
+        /** The site needs attention; {@link Site#reason} says why. */
         DEGRADED,
         /** The site is ok, but a bridge or queue has an old backlog. */
         BEHIND,
@@ -61,7 +67,10 @@ public record Site(
         return behind() == null ? Status.OK : Status.BEHIND;
     }
 
-    /** Within a status: the longest without contact if it is unreachable, otherwise the oldest and largest backlog. */
+    /**
+     * Orders sites by status, the worst first. Among offline or stale sites, the longest without contact comes first.
+     * After that, the oldest and then the largest backlog comes first.
+     */
     static Comparator<Site> worstFirst(Instant staleBefore) {
         return Comparator.<Site, Status>comparing(site -> site.status(staleBefore))
                 .thenComparing(site -> site.status(staleBefore).compareTo(Status.STALE) <= 0
@@ -72,7 +81,7 @@ public record Site(
                 .thenComparing(SiteOrder.NAME.comparator(false));
     }
 
-    /** The most important causes for attention in its last report; null if there is none. */
+    /** The most important reasons why the site needs attention, according to its last report; null if there is none. */
     public @Nullable String reason() {
         if (nameShared) {
             return "several sites report under this name; set mqtt-dq.node-name at each, then remove this site";
@@ -83,17 +92,18 @@ public record Site(
                 .limit(1)
                 .map(bridge -> bridge.name() + ": " + Objects.requireNonNullElse(bridge.reason(), bridge.status()));
         String noun = deadLetters == 1 ? " dead letter" : " dead letters";
-        // A bridge can be down for weeks, and must not hide a rejected configuration or a full disk meanwhile.
+        // Show the instance's problem as well as the bridge's. A bridge can be down for weeks, and must not hide a
+        // rejected configuration or a full disk meanwhile.
         return Stream.concat(Stream.ofNullable(problem()), ofBridge)
                 .reduce((first, second) -> first + "; " + second)
                 .orElse(deadLetters == 0 ? null : deadLetters + noun);
     }
 
-    /** The causes for attention apart from its bridges; null if there is none. */
+    /** The reasons why the site needs attention, apart from its bridges; null if there is none. */
     public @Nullable String problem() {
         Instant expiry = instance().certificateExpiry();
         String reported = instance().problem();
-        // A site whose own clock is behind does not notice the expiry.
+        // Check the certificate here too, because a site whose own clock is behind does not notice the expiry.
         if (reported == null && expiry != null && lastContact != null && expiry.isBefore(lastContact)) {
             reported = "a certificate expired at " + expiry;
         }

@@ -41,7 +41,9 @@ public enum SiteOrder implements Labelled {
         };
     }
 
-    /** A sort key in which each number follows its length, so that "site-2" comes before "site-10". */
+    /**
+     * A sort key in which each number is prefixed with its number of digits, so that "site-2" comes before "site-10".
+     */
     private static String natural(String text) {
         return NUMBER.matcher(text)
                 .replaceAll(number -> "0" + (char) ('a' + number.group().length()) + number.group());

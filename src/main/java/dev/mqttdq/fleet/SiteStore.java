@@ -26,7 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Keeps the sites across restarts, as gzipped JSON in the catalog. They are spread over several documents, because a
  * Kafka record holds only 1 MB. Instances that share a catalog see the same messages, so any of them may overwrite a
- * document. Belongs to one thread.
+ * document. Confined to one thread.
  */
 final class SiteStore {
 
@@ -78,7 +78,11 @@ final class SiteStore {
         }
     }
 
-    /** @throws StorageException if a document cannot be written; the next call continues there */
+    /**
+     * Writes the documents whose sites have changed.
+     *
+     * @throws StorageException if a document cannot be written; the next call retries it and the remaining ones
+     */
     void save(List<Site> sites) {
         Map<Integer, Set<Site>> parts = sites.stream()
                 .collect(Collectors.groupingBy(

@@ -44,8 +44,8 @@ final class SiteTable {
     private static final int MAX_REPLACED = 8;
 
     /**
-     * A scrape has this many lines for each site and for each bridge. Each repeats their names, beside about this many
-     * bytes.
+     * These constants estimate the size of a Prometheus scrape: the number of lines for each site and for each bridge,
+     * and the bytes of a line without the names that it repeats.
      */
     private static final int SITE_SERIES = 6;
 
@@ -67,7 +67,10 @@ final class SiteTable {
     /** The sites whose status has arrived on the current connection. */
     private final Set<String> seen = new HashSet<>();
 
-    /** The latest processes of each site whose report another one has replaced, oldest first. */
+    /**
+     * For each site, the IDs of the latest processes that were replaced by another process reporting under that name,
+     * oldest first.
+     */
     private final Map<String, Deque<String>> replaced = new HashMap<>();
 
     private int bridges;
@@ -93,17 +96,17 @@ final class SiteTable {
         return List.copyOf(sites.values());
     }
 
-    /** Grows whenever a site changes. */
+    /** A counter that increases whenever a site changes. */
     long changes() {
         return changes;
     }
 
-    /** Adds a stored site, unless the limits have been lowered since. */
+    /** Adds a site that was stored before a restart, unless it exceeds the present limits. */
     void restore(Site site) {
         put(site.name(), site);
     }
 
-    /** The broker is about to send its retained messages again. */
+    /** Called before each new subscription, after which the broker sends its retained messages again. */
     void resubscribing() {
         seen.clear();
     }
@@ -166,8 +169,8 @@ final class SiteTable {
                     case "offline" -> new Site(name, false, known.lastContact(), known.report(), known.nameShared());
                     case "online" -> {
                         Report report = Report.of(message);
-                        // MQTT 5 keeps the retain flag on live messages, but only a topic's first message can be an old
-                        // one.
+                        // With MQTT 5, live messages can have the retain flag too. But only the first message of a
+                        // topic on this connection can be an old, retained one.
                         boolean live = !publish.retain() || seen.contains(name);
                         yield new Site(
                                 name,
@@ -206,7 +209,10 @@ final class SiteTable {
                 .collect(Collectors.joining("/")));
     }
 
-    /** A restart replaces a process for good. If a replaced one reports again, two are running under one name. */
+    /**
+     * Whether the report comes from a process that another one had replaced. After a restart the old process never
+     * reports again, so this means that two processes are running under one name.
+     */
     private boolean hasReturned(Site known, Report report) {
         String id = report.instance().id();
         Deque<String> former = replaced.get(known.name());
@@ -224,7 +230,11 @@ final class SiteTable {
         }
     }
 
-    /** The copy matters only if the site reported while this instance was not listening. */
+    /**
+     * Handles the retained copy of a site's last report, which a site publishes with {@code notify.keep_report}. The
+     * copy is used only if it is newer than the known report, as when the site reported while this instance was not
+     * listening.
+     */
     private void acceptReport(String name, InboundPublish publish) {
         if (publish.payload().length == 0) {
             return;
@@ -239,7 +249,10 @@ final class SiteTable {
         }
     }
 
-    /** Relies on the site's clock only for a report that this instance did not see arrive. */
+    /**
+     * Estimates when a retained report was published. If this instance saw the report arrive, that time is used.
+     * Otherwise it is the site's own timestamp, but neither before the last contact nor in the future.
+     */
     private Instant publishedAt(Report report, Site known) {
         Instant contact = known.lastContact();
         if (contact != null && report.equals(known.report())) {
@@ -274,14 +287,14 @@ final class SiteTable {
     }
 
     /**
-     * Estimates the size of a site in a Prometheus scrape, plus its texts. A scrape is built in memory, and exceeds the
-     * table itself.
+     * Estimates the memory that a site needs: its lines in a Prometheus scrape, plus its texts. The scrape is counted
+     * because it is built in memory, and is larger than the table itself.
      */
     private static long weight(@Nullable Site site) {
         if (site == null) {
             return 0;
         }
-        // A quote or a backslash is escaped.
+        // A quote or a backslash counts twice, because the scrape escapes it.
         long name = OutboundPublish.utf8Length(site.name())
                 + site.name().chars().filter(c -> c == '"' || c == '\\').count();
         long weight = SITE_SERIES * (SERIES_BYTES + name)
