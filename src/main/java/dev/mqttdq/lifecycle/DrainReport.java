@@ -25,7 +25,12 @@ public record DrainReport(State state, List<Progress> bridges, List<Progress> qu
 
     /**
      * The state of the drain.
-     * PRE
+     *
+     * <pre>
+     * SERVING ──drain──▶ DRAINING ──deadline──▶ EXPIRED
+     *    ▲                  │                      │
+     *    │all resumed       └─────▶ DRAINED ◀──────┘nothing remains
+     * </pre>
      */
     public enum State implements Labelled {
         /** No drain was requested, or every bridge was resumed and there are no message queues. */
