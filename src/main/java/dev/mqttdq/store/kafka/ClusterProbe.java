@@ -22,7 +22,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 /** Checks Kafka's nodes and the consumer group, with requests that need no further ACL. Blocks. Thread-safe. */
 final class ClusterProbe implements YieldPolicy.Cluster {
     private static final int NODE_TIMEOUT_MS = 2_000;
-    /** Allows for a first attempt at an unreachable node. */
+    /** This timeout is long enough for a request that first goes to an unreachable node, and then to another. */
     private static final int TIMEOUT_MS = 5_000;
 
     private final Supplier<Admin> admin;
@@ -38,7 +38,7 @@ final class ClusterProbe implements YieldPolicy.Cluster {
         Map<Integer, CompletableFuture<Boolean>> silent = new HashMap<>();
         nodes().forEach(node -> silent.put(node.id(), isSilent(node)));
         silent.values().removeIf(result -> !await(result));
-        // Listed again, because Kafka may have noticed a node's death meanwhile.
+        // List the nodes again, and leave out those that Kafka has meanwhile recognized as dead.
         return silent.isEmpty()
                 ? List.of()
                 : nodes().stream()
@@ -53,7 +53,10 @@ final class ClusterProbe implements YieldPolicy.Cluster {
                 .nodes());
     }
 
-    /** A refusal is an answer too. */
+    /**
+     * Whether a request to this node times out. Any other error counts as an answer, because it shows that the node is
+     * reachable.
+     */
     private CompletableFuture<Boolean> isSilent(Node node) {
         return admin.get()
                 .describeFeatures(

@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A bridge is the unit {@code bridge/<name>}, with one topic for each generation of partitions. */
+/**
+ * Keeps track of the bridges' logs in Kafka. Each bridge has the entry {@code bridge/<name>} in the {@link UnitTable},
+ * with one topic for each generation of its partitions. A new generation begins when the number of partitions changes.
+ */
 final class KafkaBridgeLogs implements BridgeLogs {
     private static final String PREFIX = "bridge/";
 
@@ -49,7 +52,7 @@ final class KafkaBridgeLogs implements BridgeLogs {
 
     @Override
     public void register(LogId root, String bridge) {
-        // The unit was recorded when it was placed.
+        // Nothing to do: the bridge was entered into the unit table when it was placed in a slot.
     }
 
     @Override
@@ -77,10 +80,14 @@ final class KafkaBridgeLogs implements BridgeLogs {
         return unit == null ? List.of() : unit.generations();
     }
 
-    /** The caller ensures that no instance runs the former bridge, whose slot may have another owner. */
+    /**
+     * Takes over the logs of a renamed bridge. The caller must ensure that no instance runs the former bridge, because
+     * its slot may belong to another instance.
+     */
     @Override
     public void adopt(LogId root, LogId former) {
-        // An instance that cannot read the table would stop all its bridges and queues.
+        // Adopting into a bridge that already has a queue writes the newer version of the unit table. An older instance
+        // could not read that, and would stop all its bridges and queues.
         if (!generations(root).isEmpty() && !members.allRead(UnitTable.VERSION)) {
             throw new StorageException(
                     StorageException.Kind.LOCKED,
@@ -93,7 +100,8 @@ final class KafkaBridgeLogs implements BridgeLogs {
                 return unit;
             }
             if (old.deadLetters() != null && unit.deadLetters() != null) {
-                // As on disk, the former dead letters stay listed as an orphan.
+                // Both bridges have dead letters. As with the disk engine, those of the former bridge stay listed as an
+                // orphan.
                 table.units()
                         .put(
                                 former.location(),
@@ -148,7 +156,7 @@ final class KafkaBridgeLogs implements BridgeLogs {
         return unit != null && !unit.topics().isEmpty();
     }
 
-    /** The unit keeps its topics and its slot under the new name. */
+    /** Renames the bridge's entry in the unit table. Its topics and its slot stay the same. */
     @Override
     public void setAside(LogId root, String name) {
         LogId aside = root(name);
@@ -184,7 +192,7 @@ final class KafkaBridgeLogs implements BridgeLogs {
         units.delete(root);
     }
 
-    /** Unknown. */
+    /** Always 0, because the free space of the Kafka cluster is unknown. */
     @Override
     public long freeBytes(LogId root) {
         return 0;

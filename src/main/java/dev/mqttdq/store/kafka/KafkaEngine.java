@@ -148,7 +148,10 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         Gauge.builder("mqtt_dq_engine_" + name, value).description(description).register(meters);
     }
 
-    /** Connects, and joins the group once the catalog is loaded. Call it when this instance is able to run units. */
+    /**
+     * Connects, and joins the group once the catalog is loaded. Call it when this instance is able to run bridges and
+     * queues.
+     */
     public void start() {
         following.start();
         catalogWriter.start();
@@ -157,7 +160,9 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         probing.start();
     }
 
-    /** Joins although a migration is incomplete. */
+    /**
+     * Like {@link #start}, for the migration itself: it joins the group although the migration is marked as incomplete.
+     */
     void startImport() {
         importing = true;
         start();
@@ -197,7 +202,8 @@ public final class KafkaEngine implements Engine, AutoCloseable {
                 || nanoTime.getAsLong() - lastHeartbeatAt >= HEARTBEAT_INTERVAL.toNanos()) {
             send(heartbeat);
         }
-        // The others must know this instance's configuration before it gets any work.
+        // Join the group only after this instance's heartbeat has come back. The other instances must know its
+        // configuration before it gets any work.
         if (!joining && members.isConnected() && !awaitsImport()) {
             joining = true;
             group.start();
@@ -259,7 +265,8 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         if (throttling.isActive()) {
             warnings.add(Throttling.WARNING);
         }
-        // The overall status covers bridges only, so it would not show a slot that holds just queues.
+        // Warn here, because the overall status covers only bridges, and would not show an unowned slot that holds just
+        // queues.
         if (problem() == null && ownership.owners().contains(Optional.empty())) {
             warnings.add(
                     "a slot has no owner, so its bridges and queues are stopped; if this lasts, read the log of every instance, then check that no other client uses the consumer group");
@@ -292,7 +299,10 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         return KafkaLogStore.deadLetters(queueLog(queueId));
     }
 
-    /** A queue has no replay, so that topic of its unit is free. */
+    /**
+     * Uses the topic in which a bridge would keep its delivered messages. A message queue has no replay, so it does not
+     * need that topic otherwise.
+     */
     @Override
     public LogId outcomeLog(String queueId) {
         return KafkaLogStore.delivered(queueLog(queueId));
@@ -318,7 +328,10 @@ public final class KafkaEngine implements Engine, AutoCloseable {
         return ownership;
     }
 
-    /** Hands all units over to the other instances. Blocks until the watchers have closed their logs. */
+    /**
+     * Hands all bridges and queues over to the other instances. Blocks until they have stopped here and closed their
+     * logs.
+     */
     public void leave() {
         probing.close();
         group.close();

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.springframework.boot.ssl.SslBundles;
 
 /**
- * A Kafka deployment as the target of a migration. It owns every slot, and instances do not join until
- * {@link #complete}. Methods block and throw {@link StorageException}. Not thread-safe.
+ * A Kafka deployment as the target of a migration. The migration owns every slot, and service instances do not join
+ * until {@link #complete} is called. Methods block and throw {@link StorageException}. Not thread-safe.
  */
 public final class KafkaImport implements AutoCloseable {
     static final String IN_PROGRESS = "migration/in-progress";
@@ -32,7 +32,7 @@ public final class KafkaImport implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL = Duration.ofMillis(200);
 
-    /** A new cluster creates its offsets topic at the first request for a group. */
+    /** This timeout is long, because a new cluster creates its offsets topic only at the first request for a group. */
     private static final int GROUP_TIMEOUT_MS = 30_000;
 
     private final EngineSettings settings;
@@ -53,9 +53,10 @@ public final class KafkaImport implements AutoCloseable {
                 new SimpleMeterRegistry());
     }
 
-    /** Refuses a deployment that is running or holds other data. */
+    /** Connects and takes over all slots. Refuses a deployment that is running or holds other data. */
     public void connect() {
-        // An interrupted run stays a member until its session times out.
+        // Wait for the group to become empty, because an interrupted migration stays a member until its session times
+        // out.
         await(
                 () -> engine.probe.groupSize(GROUP_TIMEOUT_MS) == 0,
                 settings.takeoverAfter().multipliedBy(2),
@@ -76,7 +77,10 @@ public final class KafkaImport implements AutoCloseable {
         return Arrays.equals(engine.catalog().read(key).orElse(null), source);
     }
 
-    /** Instances may have changed the logs since, so nothing may be copied again. */
+    /**
+     * Whether this source has already been migrated completely. If so, nothing may be copied again, because instances
+     * may have changed the logs since.
+     */
     public boolean isComplete() {
         return namesSource(COMPLETE);
     }
@@ -86,7 +90,10 @@ public final class KafkaImport implements AutoCloseable {
         return engine;
     }
 
-    /** Places all units at once, which needs only one rebalance. */
+    /**
+     * Assigns these bridges and queues to slots, and waits until the migration owns them. Placing them all at once
+     * needs only one rebalance.
+     */
     public void place(Collection<String> bridges, Collection<String> queueIds) {
         List<LogId> units = Stream.concat(
                         bridges.stream().map(KafkaBridgeLogs::root),
@@ -101,7 +108,9 @@ public final class KafkaImport implements AutoCloseable {
                 this::whyUnowned);
     }
 
-    /** Creates the generations that a bridge has at the source. */
+    /**
+     * Creates the same generations of partitions that the bridge has in the source store, and returns the new layout.
+     */
     public BridgeLogs.Layout mirror(String bridge, BridgeLogs.Layout layout) {
         LogId root = KafkaBridgeLogs.root(bridge);
         Stream.concat(layout.earlier().stream(), Stream.of(layout.current()))

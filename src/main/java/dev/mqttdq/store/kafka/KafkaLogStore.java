@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Maps logs to Kafka partitions. A log's ID is {@code <unit>} for a queue, {@code <unit>#<topic>#<index>} for a
- * bridge's partition, {@code <unit>#dead} or {@code <unit>#delivered}. A topic is created before the catalog lists it,
- * so a listed topic that is missing is an error.
+ * Maps logs to Kafka partitions. A <i>unit</i> is a bridge or a queue. A log's ID is {@code <unit>} for a queue,
+ * {@code <unit>#<topic>#<index>} for a bridge's partition, {@code <unit>#dead} or {@code <unit>#delivered}. A topic is
+ * created before the catalog lists it, so a listed topic that is missing is an error.
  */
 final class KafkaLogStore implements LogStore {
     private static final String SEPARATOR = "#";
@@ -71,7 +71,7 @@ final class KafkaLogStore implements LogStore {
         return new LogId(id.location().split(SEPARATOR)[0]);
     }
 
-    /** Null if the log does not exist. */
+    /** The Kafka partition of a log; null if the log does not exist. */
     private @Nullable TopicPartition find(LogId id) {
         LogId root = root(id);
         Unit unit = units.find(root);
@@ -149,7 +149,9 @@ final class KafkaLogStore implements LogStore {
     }
 
     /**
-     * The topic's name is random, because an earlier such topic of this unit may have been adopted or be in the trash.
+     * Creates the topic for a unit's dead letters or delivered messages. Its name has a random suffix, because an
+     * earlier topic of the same kind may still exist: another bridge may have adopted it, or its deletion may be
+     * pending.
      */
     private String createSideTopic(LogId root, String kind) {
         String topic = units.get(root).id() + "." + kind + "-"
@@ -199,7 +201,10 @@ final class KafkaLogStore implements LogStore {
                 generation.recovered());
     }
 
-    /** The size of a log when it was last closed. Asking Kafka would need a cluster-wide ACL. */
+    /**
+     * The size that a log had when it was last closed, as stored in the catalog. Asking Kafka for the current size
+     * would need a cluster-wide ACL.
+     */
     long storedBytes(LogId id) {
         return catalog.read(sizeKey(id))
                 .map(size -> ByteBuffer.wrap(size).getLong())
@@ -247,7 +252,10 @@ final class KafkaLogStore implements LogStore {
             return topics.offset(partition, OffsetSpec.earliest());
         }
 
-        /** The next checkpoint makes up for a transient failure, so only lasting ones are reported. */
+        /**
+         * Deletes the records before an offset. A transient failure is ignored, because the next checkpoint trims the
+         * log again.
+         */
         @Override
         public CompletionStage<Void> trim(long before) {
             return topics.trim(partition, before)

@@ -11,13 +11,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes topics that Kafka has recreated. A producer requests the metadata of a deleted topic for some minutes, which
- * creates it again if {@code auto.create.topics.enable} is set, and no client setting prevents that. Runs on one
- * worker.
+ * creates it again if {@code auto.create.topics.enable} is set, and no client setting prevents that. Confined to one
+ * thread.
  */
 final class RecreatedTopics {
     private static final Logger log = LoggerFactory.getLogger(RecreatedTopics.class);
     private static final Duration INTERVAL = Duration.ofMinutes(1);
-    /** A topic is created before the catalog lists it, so one observation is not enough. */
+    /**
+     * A topic is deleted only if a second check after this time finds it too. One observation is not enough, because a
+     * legitimate topic is also created shortly before the catalog lists it.
+     */
     private static final Duration CONFIRMATION = Duration.ofSeconds(5);
 
     private final Topics topics;

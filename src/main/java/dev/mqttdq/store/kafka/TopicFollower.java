@@ -18,7 +18,10 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Follows the catalog and the heartbeats. Its methods other than {@link #isLoaded} belong to one worker. */
+/**
+ * Consumes the catalog topic and the heartbeat topic, and keeps the in-memory views of them up to date. Confined to one
+ * thread, except for {@link #isLoaded}.
+ */
 final class TopicFollower {
     private static final Logger log = LoggerFactory.getLogger(TopicFollower.class);
     private static final Duration POLL = Duration.ofMillis(500);

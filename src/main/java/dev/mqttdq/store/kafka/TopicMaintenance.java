@@ -20,14 +20,18 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The coordinator's periodic work: it adds slots, deletes unused topics, and rechecks topic settings. Other instances
- * recheck only the topics that they warn of. Runs on one worker.
+ * The periodic work of the coordinator, which is the instance that owns the first slot: it adds slots, deletes unused
+ * topics, and rechecks topic settings. Other instances recheck only the topics for which they have a warning. Confined
+ * to one thread.
  */
 final class TopicMaintenance implements Runnable {
-    /** Every commit needs the first, and every assignment of slots the second. */
+    /**
+     * Kafka's own topics on which this engine depends. Every commit needs the first, and every assignment of slots
+     * needs the second.
+     */
     private static final List<String> INTERNAL_TOPICS = List.of("__transaction_state", "__consumer_offsets");
 
-    /** Rarely, because Kafka logs each request that its ACLs deny. */
+    /** The internal topics are checked rarely, because the ACLs may deny the request, and Kafka logs each denial. */
     private static final Duration INTERNAL_CHECK_INTERVAL = Duration.ofMinutes(5);
 
     private final Topics topics;
@@ -50,7 +54,7 @@ final class TopicMaintenance implements Runnable {
         recreated = new RecreatedTopics(topics, units, nanoTime);
     }
 
-    /** Topics that went missing or became unsafe while in use. Any thread may call. */
+    /** Describes the topics that went missing or became unsafe while in use. Thread-safe. */
     List<String> problems() {
         return Stream.concat(problems.values().stream(), internalWarnings.stream())
                 .toList();
@@ -73,7 +77,7 @@ final class TopicMaintenance implements Runnable {
             slots = table.slotCount();
         }
         checkNextTopic(inUse);
-        // Every time, because it is the only map to the backlogs.
+        // Check the catalog topic in every run, because it holds the only record of which topic contains which backlog.
         check(topics.catalog.topic());
         if (!table.trash().isEmpty()) {
             table.trash().forEach(topics::delete);

@@ -93,7 +93,8 @@ public final class BestEffortWriter implements AutoCloseable {
             List<Future<RecordMetadata>> sent = new ArrayList<>();
             for (ProducerRecord<byte[], byte[]> record : records) {
                 Future<RecordMetadata> result = producer.send(record);
-                // Without metadata, every further call would block before failing too.
+                // Stop at a send that has failed at once. That happens without topic metadata, and every further send
+                // would block before failing too.
                 if (result.isDone()) {
                     KafkaErrors.await(result);
                 }
@@ -104,7 +105,8 @@ public final class BestEffortWriter implements AutoCloseable {
             dropProducer();
             throw e;
         } finally {
-            // Not retried, because a new owner may have written newer values by then.
+            // Discard the documents even if the write failed. A retry could overwrite newer values that a new owner has
+            // written by then.
             documents.forEach(unsent::remove);
             round.complete(null);
         }

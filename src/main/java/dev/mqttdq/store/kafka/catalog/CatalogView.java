@@ -45,7 +45,11 @@ public final class CatalogView {
         this.partition = partition;
     }
 
-    /** @param document null to delete it */
+    /**
+     * Builds the Kafka record that writes a document.
+     *
+     * @param document null to delete the document
+     */
     public ProducerRecord<byte[], byte[]> record(String key, byte @Nullable [] document, boolean durable) {
         return new ProducerRecord<>(
                 partition.topic(),
@@ -71,7 +75,10 @@ public final class CatalogView {
         return value.toByteArray();
     }
 
-    /** Returns whether the change is a durable one, which watchers must hear of. */
+    /**
+     * Applies a record of the catalog topic. Returns whether it is a durable write or a deletion, of which watchers
+     * must be notified.
+     */
     public boolean apply(ConsumerRecord<byte[], byte[]> record) {
         awaited.compareAndSet(record.offset(), NONE);
         String key = new String(record.key(), StandardCharsets.UTF_8);
@@ -84,7 +91,10 @@ public final class CatalogView {
         return value.length < HEADER_BYTES || value[1] != 0;
     }
 
-    /** Watches for one record of an open transaction, which later records may replace at once. */
+    /**
+     * Watches for the record at this offset, which belongs to an open transaction. {@link #hasExpected} then tells
+     * whether it was committed, even if a later record has already replaced its document.
+     */
     void expect(long offset) {
         awaited.set(offset);
     }
@@ -119,7 +129,7 @@ public final class CatalogView {
         return stored == null ? -1 : stored.offset();
     }
 
-    /** Sorted. */
+    /** The keys with this prefix, sorted. */
     List<String> keys(String prefix) {
         return List.copyOf(
                 documents.subMap(prefix, prefix + Character.MAX_VALUE).keySet());

@@ -72,9 +72,10 @@ public final class CatalogWriter implements AutoCloseable {
     }
 
     /**
-     * Completes when the change is committed and visible locally.
+     * Submits a change. The result completes when the change is committed and visible locally.
      *
-     * @param guard the change fails if this lease is lost, and otherwise precedes the next owner's {@link #sync}
+     * @param guard a lease that must still be held. If it is lost, the change fails. Otherwise the next owner is sure
+     *     to see the change after its {@link #sync}.
      */
     synchronized CompletableFuture<Void> update(String key, UnaryOperator<Optional<byte[]>> change, Lease guard) {
         Update update = new Update(key, change, guard, new CompletableFuture<>());
@@ -90,7 +91,8 @@ public final class CatalogWriter implements AutoCloseable {
     /** Blocks until the view has everything that was written before the call. */
     public void sync() {
         if (!view.awaitOffset(topics.offset(topics.catalog, OffsetSpec.latest()), OPEN_TRANSACTION_TIMEOUT, nanoTime)) {
-            // Taking the lock aborts the transaction of a writer that died.
+            // The view is probably held up by the open transaction of a writer that died. A dummy update takes the
+            // lock, which aborts that transaction.
             KafkaErrors.await(update("lock", any -> Optional.empty(), Lease.PERMANENT));
         }
     }
@@ -110,7 +112,8 @@ public final class CatalogWriter implements AutoCloseable {
                     batch.forEach(update -> update.done().completeExceptionally(failure));
                     throw failure;
                 }
-                // The first failure usually means only that another instance wrote some time ago.
+                // Retry at once after the first failure, which usually means only that another instance took the lock
+                // some time ago.
                 LockSupport.parkNanos(
                         attempt == 1 ? 0 : backOff.after(attempt - 1).toNanos());
             }
@@ -140,7 +143,8 @@ public final class CatalogWriter implements AutoCloseable {
                 .mapToLong(written -> written.offset() + 1)
                 .max()
                 .orElse(0);
-        // After sending, so that an owner who takes over later waits for the outcome of this transaction.
+        // Confirm the leases only after sending the records. An instance that takes over later then finds the open
+        // transaction, and waits for its outcome.
         for (Update update : batch) {
             try {
                 KafkaErrors.await(update.guard().confirm());
@@ -162,7 +166,10 @@ public final class CatalogWriter implements AutoCloseable {
         awaitView(end);
     }
 
-    /** Kafka 4 reports an internal error if a commit coincides with its fencing, so the topic must show the outcome. */
+    /**
+     * Finds out whether a commit that failed with an ambiguous error has taken effect, and throws if it has not. Kafka
+     * 4 reports an internal error if a producer is fenced during its commit, so only the topic can show the outcome.
+     */
     private void requireCommitted(KafkaException ambiguous) {
         dropProducer();
         try {

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** The catalog in a compacted topic that every instance follows. Reads come from memory. */
 public final class KafkaCatalog implements Catalog {
     /**
-     * Separates a key from the ID of an appended part. Parts are records of their own, so that several instances can
-     * append.
+     * Separates a document's key from the ID of a part that was appended to it. Each part is a Kafka record of its own,
+     * so that several instances can append to one document.
      */
     private static final String PART = "\0";
 
@@ -36,7 +36,12 @@ public final class KafkaCatalog implements Catalog {
     private final String writerId = UUID.randomUUID().toString().substring(0, 8);
     private final AtomicLong lastPart = new AtomicLong();
 
-    /** @param outage why Kafka is unavailable; durable writes then fail at once instead of blocking their callers */
+    /**
+     * Creates the catalog on top of its in-memory view.
+     *
+     * @param outage supplies the reason why Kafka is unavailable, or null; during an outage, durable writes fail at
+     *     once instead of blocking their callers
+     */
     public KafkaCatalog(
             CatalogView view,
             CatalogWriter writer,
@@ -108,7 +113,10 @@ public final class KafkaCatalog implements Catalog {
         write(key, new byte[0], Durability.DURABLE);
     }
 
-    /** Updates keep their order, so an empty one serves as a barrier. The caller of a failed one has logged it. */
+    /**
+     * Submits an update that changes nothing. Updates are committed in order, so it completes after all earlier ones.
+     * Its failure is ignored, because the callers of the earlier updates have logged theirs.
+     */
     @Override
     public CompletableFuture<?> flush(String key) {
         return update(key, Optional::orElseThrow).exceptionally(failure -> null);

@@ -4,14 +4,14 @@ import dev.mqttdq.config.settings.EngineSettings;
 import java.util.Map;
 
 /**
- * The timeouts of the Kafka clients, in milliseconds. Those that are not configured follow those that are, as the
- * client demands.
+ * The timeouts of the Kafka clients, in milliseconds. Those that the operator has not configured are derived from the
+ * configured ones, because the client requires certain relations between them.
  */
 record ClientTimeouts(
         int request, int delivery, int transaction, int admin, int maxConnectionSetup, int maxRetryBackoff) {
-    /** Short, so that a dead node delays work by seconds. */
+    /** The request timeout is short, so that a dead node delays work only by seconds. */
     private static final int REQUEST = 3_000;
-    /** This timeout exceeds a leader election with Kafka's default settings. */
+    /** The delivery timeout is longer than a leader election takes with Kafka's default settings. */
     private static final int DELIVERY = 20_000;
 
     private static final int ADMIN = 10_000;
@@ -40,7 +40,10 @@ record ClientTimeouts(
         return (int) Math.min(Integer.MAX_VALUE, value == null ? otherwise : Long.parseLong(value.strip()));
     }
 
-    /** How long a call of a transactional producer blocks. Two attempts to commit get at least the delivery timeout. */
+    /**
+     * The value for {@code max.block.ms}, which limits each call of a transactional producer. It is chosen so that two
+     * attempts to commit last at least as long as the delivery timeout.
+     */
     int block() {
         return Math.max(COMMIT, delivery / 2);
     }

@@ -97,21 +97,28 @@ public final class KafkaClients {
                 -1));
     }
 
-    /** Skips deleted records; a log notices them by its own gapless offsets. */
+    /**
+     * A consumer that reads logs. It silently skips records that were deleted; the log detects that from the gap in its
+     * own message offsets.
+     */
     public KafkaConsumer<byte[], byte[]> reader(int fetchBytes) {
         return consumer(Map.of(
                 "fetch.max.wait.ms",
                 5,
                 "max.partition.fetch.bytes",
                 fetchBytes,
-                // A poll that empties the buffer prefetches the following records, which the next seek would discard.
+                // Return one record per poll. A poll that empties the consumer's buffer prefetches the following
+                // records, which the next seek would discard.
                 "max.poll.records",
                 1,
                 "receive.buffer.bytes",
                 -1));
     }
 
-    /** Uses the classic group protocol, because default brokers allow the newer one no session below 45 s. */
+    /**
+     * The consumer that joins the group. It uses the classic group protocol, because with the newer one, brokers by
+     * default allow no session timeout below 45 s.
+     */
     public KafkaConsumer<byte[], byte[]> groupMember() {
         return consumer(Map.of(
                 "group.id",
@@ -165,7 +172,7 @@ public final class KafkaClients {
                 timeouts.maxRetryBackoff(),
                 "enable.metrics.push",
                 false,
-                // Short, so that the end of throttling shows soon.
+                // A short window makes the end of throttling show in the metrics soon.
                 "metrics.sample.window.ms",
                 2_000,
                 Throttling.PROPERTY,

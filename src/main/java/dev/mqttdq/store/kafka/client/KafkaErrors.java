@@ -47,7 +47,10 @@ public final class KafkaErrors {
                 : new StorageException(StorageException.Kind.IO, action + ": " + explain(cause));
     }
 
-    /** The producer wraps a timeout of a transaction's record in an error that does not name it. */
+    /**
+     * Whether an exception only wraps the real cause. That includes {@link TransactionAbortableException}, in which the
+     * producer wraps the timeout of a record without naming it.
+     */
     private static boolean isWrapper(Throwable failure) {
         return failure instanceof TransactionAbortableException
                 || !(failure instanceof ApiException || failure instanceof StorageException);
@@ -79,7 +82,8 @@ public final class KafkaErrors {
         if (cause instanceof UnknownTopicOrPartitionException) {
             return "the topic is missing in Kafka; restore it, or purge its bridge or queue to start empty";
         }
-        // The producer has no type of its own for records that timed out in an earlier request.
+        // Test the message too, because the producer has no exception type for records that timed out in an earlier
+        // request.
         if (cause instanceof TimeoutException
                 || String.valueOf(cause.getMessage()).contains("hasn't received acknowledgment")) {
             return "timeout: Kafka is unreachable or has too few in-sync replicas";
@@ -103,16 +107,16 @@ public final class KafkaErrors {
                 : cause.getClass().getSimpleName() + ": " + cause.getMessage();
     }
 
-    /** The JAAS parser quotes its input, which holds the password. */
+    /** Whether the exception's message may contain the password, because the JAAS parser quotes its input. */
     private static boolean quotesCredentials(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
         return message.contains("JAAS") || message.contains("control flag");
     }
 
-    /** Services differ in the error with which they enforce their rules for topics. */
+    /** Whether Kafka refused a topic setting. Managed Kafka services use different errors for that. */
     static boolean isRefusedSetting(Throwable failure) {
         return failure instanceof PolicyViolationException
-                // Not its subclasses, which include authorization errors.
+                // Compare the exact class, because its subclasses include authorization errors.
                 || failure.getClass() == InvalidConfigurationException.class
                 || failure instanceof InvalidRequestException;
     }
@@ -136,7 +140,10 @@ public final class KafkaErrors {
         }
     }
 
-    /** For a record of a transaction: with Kafka 3, the client does not time it out during an outage. */
+    /**
+     * Waits for a result with a timeout of our own. A record of a transaction needs that, because with Kafka 3 the
+     * client does not time it out during an outage.
+     */
     public static <T> T await(Future<T> result, Duration timeout) {
         try {
             return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);

@@ -65,7 +65,7 @@ public final class LoopThread implements AutoCloseable {
             log.debug("{} was closed", thread.getName(), e);
         } finally {
             synchronized (this) {
-                // Kafka clients cannot be closed on an interrupted thread.
+                // Clear the interrupt flag, because Kafka clients cannot be closed on an interrupted thread.
                 Thread.interrupted();
             }
             cleanUp.run();

@@ -16,7 +16,8 @@ public final class Plugins {
 
     Plugins(@Nullable String directory) {
         ClassLoader ofKafka = Admin.class.getClassLoader();
-        // Never closed: a plugin may register a security provider, which outlives the engine.
+        // The class loader is never closed, because a plugin may register a security provider, which outlives the
+        // engine.
         loader = directory == null
                 ? ofKafka
                 : new URLClassLoader("kafka-plugins", PluginDirectory.jars(directory), ofKafka);
@@ -34,7 +35,10 @@ public final class Plugins {
         }
     }
 
-    /** Runs an action that uses a consumer, which logs in on its caller's thread. */
+    /**
+     * Runs an action that uses a consumer. It needs the class loader too, because a consumer authenticates on its
+     * caller's thread.
+     */
     public void run(Runnable action) {
         call(() -> {
             action.run();

@@ -12,7 +12,10 @@ import org.apache.kafka.common.metrics.MetricsReporter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether a Kafka quota delays this instance's clients, which reveal that only in their metrics. Thread-safe. */
+/**
+ * Detects whether a Kafka quota delays this instance's clients. The clients reveal that only in their metrics.
+ * Thread-safe.
+ */
 public final class Throttling {
     public static final String WARNING =
             "Kafka throttles this instance because a client quota is exceeded, so messages are"
@@ -22,7 +25,10 @@ public final class Throttling {
 
     private static final Logger log = LoggerFactory.getLogger(Throttling.class);
     private static final Duration NOTICEABLE = Duration.ofMillis(100);
-    /** Kafka averages rates over 11 s, so a client at its quota alternates between bursts and delays. */
+    /**
+     * How long throttling still counts as active after the last delay. Kafka averages rates over 11 s, so a client at
+     * its quota alternates between bursts and delays.
+     */
     private static final Duration AFTERMATH = Duration.ofSeconds(12);
 
     private final LongSupplier nanoTime;
@@ -67,16 +73,16 @@ public final class Throttling {
     }
 
     /**
-     * How much longer a record may take from a producer to a consumer; zero without throttling. Each of them waits for
-     * its delay. After a burst, Kafka also answers fetches with no records until its average has fallen, and reports
-     * only short delays for that.
+     * How much longer a record may take from a producer to a consumer; zero without throttling. The delay counts twice,
+     * because the producer and the consumer each wait for it. {@link #AFTERMATH} is added because, after a burst, Kafka
+     * answers fetches with no records until the average rate has fallen, and reports only short delays meanwhile.
      */
     public Duration addedLatency() {
         Duration delay = longest;
         return delay.isZero() ? delay : delay.multipliedBy(2).plus(AFTERMATH);
     }
 
-    /** Kafka creates one for each client. */
+    /** Passes a client's throttle-time metric to the {@link Throttling}. Kafka creates one reporter for each client. */
     public static final class Reporter implements MetricsReporter {
         private static final Set<String> NAMES = Set.of("produce-throttle-time-max", "fetch-throttle-time-max");
 

@@ -31,7 +31,9 @@ final class TopicSettings {
         CATALOG,
         HEARTBEATS;
 
-        /** Kafka's defaults would delete data, so a topic is never created without these. */
+        /**
+         * The retention settings. A topic is never created without them, because Kafka's defaults would delete data.
+         */
         Map<String, String> retention() {
             return switch (this) {
                 case LOG -> Map.of(CLEANUP, "delete", RETENTION, "-1", "retention.bytes", "-1");
@@ -42,9 +44,11 @@ final class TopicSettings {
     }
 
     /**
-     * @param unsafe why the topic must not be used
+     * The result of checking a topic's settings.
+     *
+     * @param unsafe the reasons why the topic must not be used
      * @param warnings guarantees that are weaker than usual or unverified; they name no topic, because most apply to
-     *     all
+     *     all topics
      */
     record Verdict(List<String> unsafe, List<String> warnings) {}
 
@@ -85,8 +89,9 @@ final class TopicSettings {
     }
 
     /**
-     * Returns the optional settings in the order in which they are tried. Some policies demand the first; a repeated
-     * key is a second choice.
+     * Returns the optional settings in the order in which they are tried. {@code min.insync.replicas} comes first,
+     * because some cluster policies refuse every topic without it. If a key is repeated, its second value is tried only
+     * if the first is refused.
      */
     private List<Map.Entry<String, String>> optional(Kind kind) {
         List<Map.Entry<String, String>> all = new ArrayList<>();
@@ -94,7 +99,7 @@ final class TopicSettings {
         all.add(kind == Kind.HEARTBEATS ? Map.entry(RETENTION, "3600000") : Map.entry(FLUSH, flushInterval(true)));
         all.addAll(SAFE.entrySet());
         all.add(Map.entry(MESSAGE_BYTES, String.valueOf(minimums.get(MESSAGE_BYTES))));
-        // Kafka frees space, and compacts, only in whole segments.
+        // Use small segments, because Kafka frees space and compacts only in whole segments.
         all.add(Map.entry(SEGMENT_BYTES, Integer.toString(16 << 20)));
         all.add(Map.entry(SEGMENT_BYTES, Integer.toString(64 << 20)));
         return all;

@@ -75,7 +75,10 @@ public final class Topics implements AutoCloseable {
         slots = settings.deployment() + ".slots";
     }
 
-    /** Created on demand, because that fails while no bootstrap server resolves. */
+    /**
+     * The admin client. It is created on first use, because creating it fails while no bootstrap server's name
+     * resolves.
+     */
     public synchronized Admin admin() {
         if (admin == null) {
             admin = clients.admin();
@@ -154,7 +157,7 @@ public final class Topics implements AutoCloseable {
         }
     }
 
-    /** Returns false if the topic has enough partitions already. */
+    /** Raises a topic's number of partitions. Returns false if the topic has enough already. */
     public boolean grow(String topic, int partitions) {
         try {
             await(admin().createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions)))
@@ -215,7 +218,10 @@ public final class Topics implements AutoCloseable {
         }
     }
 
-    /** Empty if one of Kafka's own topics has enough replicas, does not exist yet, or is hidden by ACLs. */
+    /**
+     * Warns if one of Kafka's internal topics has too few replicas. Empty if it has enough, does not exist yet, or is
+     * hidden by ACLs.
+     */
     public Optional<String> internalTopicWarning(String topic) {
         try {
             int found = partitions(topic)
@@ -238,7 +244,7 @@ public final class Topics implements AutoCloseable {
         }
     }
 
-    /** One for each setting that is unverified or weaker than wanted. Does not block. */
+    /** One warning for each topic setting that is unverified or weaker than wanted. Does not block. */
     public List<String> warnings() {
         Map<String, String> firstTopics = new TreeMap<>();
         Map<String, Integer> counts = new HashMap<>();
@@ -256,14 +262,20 @@ public final class Topics implements AutoCloseable {
                 .toList();
     }
 
-    /** Forgets all other topics, and returns those of these that have warnings. Does not block. */
+    /**
+     * Forgets what is known about topics that are no longer in use, and returns the topics that still have warnings.
+     * Does not block.
+     */
     public Set<String> retainWarningsOf(Set<String> inUse) {
         warnings.keySet().retainAll(inUse);
         fsynced.retainAll(inUse);
         return Set.copyOf(warnings.keySet());
     }
 
-    /** Every log topic that this service creates has a retention of its own. */
+    /**
+     * Whether a topic is empty and was created automatically by Kafka. Such a topic has no {@code retention.ms} of its
+     * own, whereas every log topic that this service creates has one.
+     */
     public boolean isAutoCreatedAndEmpty(String topic) {
         try {
             ConfigEntry retention = describe(topic).get(TopicSettings.RETENTION);
@@ -304,7 +316,7 @@ public final class Topics implements AutoCloseable {
         return new ConfigResource(ConfigResource.Type.TOPIC, topic);
     }
 
-    /** The latest offset includes open transactions. */
+    /** Looks up the earliest or the latest offset of a partition. The latest offset includes open transactions. */
     public long offset(TopicPartition partition, OffsetSpec which) {
         return call(
                 "cannot read " + partition,
@@ -312,14 +324,14 @@ public final class Topics implements AutoCloseable {
                         .offset());
     }
 
-    /** Does not block. */
+    /** Deletes the records before an offset. Does not block. */
     public CompletionStage<Void> trim(TopicPartition partition, long before) {
         return admin().deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(before)))
                 .all()
                 .toCompletionStage();
     }
 
-    /** Returns false if the topic was missing. */
+    /** Deletes a topic. Returns false if it did not exist. */
     public boolean delete(String topic) {
         try {
             await(admin().deleteTopics(List.of(topic)).all());

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Collects records, in order of their offsets, into the body of an {@link LogEntry}. Used once. */
+/** Collects records, in order of their offsets, into the body of a {@link LogEntry}. An instance is used once. */
 final class EntryBuilder {
     private final List<Block> finished = new ArrayList<>();
     private BlockBuilder current = new BlockBuilder(0, 0);
@@ -24,7 +24,8 @@ final class EntryBuilder {
     private void finishBlock() {
         if (current.length() > 0) {
             Block block = current.build(0);
-            // Scattered records make many small blocks, whose spare capacity would add up.
+            // Trim the array of a block that is less than half full. Scattered records make many small blocks, whose
+            // unused capacity would add up.
             finished.add(
                     block.length() < block.records().length / 2
                             ? block.with(Arrays.copyOf(block.records(), block.length()))

@@ -7,15 +7,18 @@ import java.util.function.Consumer;
 /** One Kafka partition, as its only writer sees it. Failures are {@link StorageException}s. */
 public interface EntryLog {
     /**
-     * Commits an entry. Writes complete in order, on any thread. A failed one may be stored, so all later ones fail
-     * too.
+     * Commits an entry. Writes complete in order, on any thread. A write that has failed may have been stored
+     * nevertheless, so all later ones fail too.
      */
     CompletableFuture<LogEntry> write(LogEntry.Type type, byte[] body);
 
     /** Reads the committed entries of {@code [from, to)} that still exist. Blocks. */
     void read(long from, long to, Consumer<LogEntry> reader);
 
-    /** Reads a range of about this many bytes, which avoids transferring the records after it. */
+    /**
+     * Like {@link #read(long, long, Consumer)}, for a range of about this many bytes. Knowing the size avoids fetching
+     * the records after the range.
+     */
     default void read(long from, long to, long expectedBytes, Consumer<LogEntry> reader) {
         read(from, to, reader);
     }

@@ -17,7 +17,7 @@ final class Extent {
 
     long to;
 
-    /** The bytes written to the log before it. */
+    /** The number of bytes that were written to the log before this extent. */
     final long position;
 
     final boolean moved;
@@ -27,7 +27,10 @@ final class Extent {
 
     long bytes;
 
-    /** The Kafka offsets of the entry that holds its tags; both 0 if there is none. */
+    /**
+     * The Kafka offsets of the entry that holds the {@link StoredTags} of this extent's messages; both 0 if there is
+     * none.
+     */
     long tagsFrom;
 
     long tagsTo;

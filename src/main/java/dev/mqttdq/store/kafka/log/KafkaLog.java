@@ -22,15 +22,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in one Kafka partition. Kafka can only trim the start, so old messages are moved to the end once most around
- * them are settled. The log is trimmed only after a checkpoint that no longer needs the start has been committed.
+ * A log in one Kafka partition. Kafka can delete records only at the start of a partition. So that a few old messages
+ * do not retain the whole log, they are copied to the end once most messages around them are settled. The log is
+ * trimmed only after a checkpoint that no longer needs the start has been committed.
  */
 public final class KafkaLog implements PartitionLog {
     /** This limit and {@link #CHECKPOINT_AFTER_ENTRIES} bound how much a new owner has to replay. */
     private static final long CHECKPOINT_AFTER_BYTES = 4 << 20;
 
     private static final int CHECKPOINT_AFTER_ENTRIES = 90;
-    /** A drained log is trimmed early if it is larger. */
+    /** A log without unsettled messages is trimmed ahead of the usual checkpoint if it is larger than this. */
     private static final long IDLE_BYTES = 256 << 10;
 
     private static final int MAX_SETTLED_BYTES = 256 << 10;
@@ -108,10 +109,13 @@ public final class KafkaLog implements PartitionLog {
 
     @Override
     public void reconfigure(PartitionSettings settings) {
-        // Limits are enforced above the log, and a change of queue.sync reopens it.
+        // Nothing to do: the partition enforces the limits, and a change of queue.sync reopens the log.
     }
 
-    /** Kafka delays a client in proportion to its excess, so small requests keep the delays short. */
+    /**
+     * Batches are smaller while a quota throttles this instance. Kafka delays a client in proportion to how far it
+     * exceeds the quota, so small requests keep the delays short.
+     */
     @Override
     public long maxBatchBytes() {
         return entries.isThrottled() ? 128 << 10 : 1 << 20;
@@ -142,8 +146,8 @@ public final class KafkaLog implements PartitionLog {
     }
 
     /**
-     * Applies the committed entries in the order of the log. After a failure the index may lack a stored entry, so only
-     * reopening can continue.
+     * Applies the committed entries in the order of the log. After a failure the index may lack an entry that Kafka has
+     * stored, so all further writes fail until the log is reopened.
      */
     private void applyCommitted() {
         while (!inFlight.isEmpty() && inFlight.element().committed().isDone()) {
@@ -196,7 +200,10 @@ public final class KafkaLog implements PartitionLog {
         }
     }
 
-    /** Returns the first block that ends after the offset. */
+    /**
+     * Reads an extent from Kafka into the cache, and returns its first block that ends after the offset; null if there
+     * is none.
+     */
     private @Nullable Block fetch(Extent extent, long offset) {
         List<Block> blocks = new ArrayList<>();
         entries.read(extent.from, extent.to, index.storedBytes(extent), entry -> {
@@ -204,7 +211,8 @@ public final class KafkaLog implements PartitionLog {
                 blocks.addAll(EntryBuilder.decode(entry.body()));
             }
         });
-        // A new owner may have trimmed the log meanwhile, which is no loss.
+        // Check the ownership again. If a new owner has trimmed the log meanwhile, the missing records must not be
+        // counted as lost.
         entries.requireOwned();
         cache.add(extent, blocks);
         return blocks.stream()
@@ -263,7 +271,10 @@ public final class KafkaLog implements PartitionLog {
         }
     }
 
-    /** A large index is written less often, which bounds its share of the log. */
+    /**
+     * A checkpoint is urgent if it would free much space, or if a new owner would have to replay much. The thresholds
+     * grow with the size of the last checkpoint, so that a large index takes only a bounded share of the log.
+     */
     @Override
     public boolean isCheckpointUrgent() {
         return checkpointRequired
@@ -273,7 +284,7 @@ public final class KafkaLog implements PartitionLog {
                                 || entriesSinceCheckpoint >= CHECKPOINT_AFTER_ENTRIES));
     }
 
-    /** Appended entries are found by the replay, so growth needs no checkpoint. */
+    /** Always false. Recovery finds appended entries by replaying the log, so an append needs no checkpoint. */
     @Override
     public boolean hasGrown() {
         return false;
@@ -293,7 +304,10 @@ public final class KafkaLog implements PartitionLog {
         }
     }
 
-    /** A failure of its write is reported by the next append or checkpoint. */
+    /**
+     * Begins to store the tags of some extents, or to move the oldest messages to the end. If that write fails, the
+     * next append or checkpoint reports it.
+     */
     @Override
     public void reclaim(LiveRecords live) {
         if (tagger != null && index.needsTags()) {

@@ -26,11 +26,11 @@ public record LogEntry(Type type, byte[] body, long from, long to) {
     private static final int PIECE_BYTES = 512 << 10;
     private static final int FIRST = 1;
     private static final int LAST = 2;
-    /** This is about the size of a record batch header and a transaction marker. */
+    /** The approximate size that Kafka adds to each entry: a record batch header and a transaction marker. */
     private static final int OVERHEAD_BYTES = 150;
 
     public enum Type {
-        /** Empty. The first write of a new owner, which tells it where the log ends. */
+        /** An empty entry. A new owner writes it first, and learns from its offset where the log ends. */
         CLAIM('O'),
         /** Appended messages, as blocks. */
         GROUP('G'),
@@ -38,9 +38,12 @@ public record LogEntry(Type type, byte[] body, long from, long to) {
         SETTLED('S'),
         /** A {@link LogIndex}. */
         CHECKPOINT('C'),
-        /** Blocks copied from old extents, under the same offsets. Ignored until a checkpoint refers to them. */
+        /**
+         * Blocks copied from old extents, under the same offsets. Recovery ignores them until a checkpoint refers to
+         * them.
+         */
         MOVED('M'),
-        /** The {@link StoredTags} of some extents. Ignored until a checkpoint refers to it. */
+        /** The {@link StoredTags} of some extents. Recovery ignores the entry until a checkpoint refers to it. */
         TAGS('T');
 
         private final byte code;

@@ -48,7 +48,9 @@ final class LogIndex {
     }
 
     /**
-     * The Kafka offset where a replay begins. Writes in flight precede a checkpoint in the log but are not part of it.
+     * The Kafka offset after the last applied entry, at which recovery from a checkpoint of this index begins to
+     * replay. It can be before the checkpoint's own offset, because writes in flight precede a checkpoint in the log
+     * but are not part of it.
      */
     long appliedTo() {
         return appliedTo;
@@ -81,7 +83,7 @@ final class LogIndex {
         position += entry.storedBytes();
     }
 
-    /** Returns the extent that holds the new blocks. */
+    /** Adds newly appended blocks to the index, and returns the extent that holds them. */
     Extent append(LogEntry entry, List<Block> blocks) {
         Extent extent = growing;
         if (extent == null || extent.messages == 0 || position - extent.position >= Extent.TARGET_BYTES) {
@@ -114,20 +116,26 @@ final class LogIndex {
     long storedBytes(Extent extent) {
         Map.Entry<Long, Extent> next = byKafkaOffset.higherEntry(extent.from);
         long untilNext = (next == null ? position : next.getValue().position) - extent.position;
-        // The next extent may be far away. All entries but the last lie within the target size.
+        // The distance to the next extent overestimates the size if the extents in between are gone. So also bound it
+        // by the target size, which covers all entries but the last, plus the estimated size of the messages.
         long content =
                 extent.moved ? extent.bytes : extent.bytes / Math.max(1, extent.messages) * (extent.end - extent.first);
         return Math.min(untilNext, Extent.TARGET_BYTES + content);
     }
 
-    /** Idempotent, because a replay may repeat settlements that the checkpoint has. */
+    /**
+     * Settles a message. This is idempotent, because a replay may repeat settlements that the checkpoint already has.
+     */
     void settle(long offset, int size) {
         if (offset < endOffset && settled.add(offset, offset + 1) > 0) {
             count(extent(offset), -1, -size);
         }
     }
 
-    /** Settles a range within one extent. The sizes are lost with the records, so they are estimated. */
+    /**
+     * Settles a range of lost messages within one extent, and returns their number. Their sizes were lost with the
+     * records, so they are estimated.
+     */
     long lose(long from, long to) {
         Extent extent = extent(from);
         long lost = settled.add(from, to);
@@ -164,14 +172,18 @@ final class LogIndex {
     }
 
     /**
-     * Whether a few old messages retain much of the log. Allows a block header for each, or moving them would never
-     * end.
+     * Whether a few old messages retain much of the log, so that they should be moved to the end. The test allows one
+     * block header per message, which a moved message may need. Otherwise the log would still be sparse after the move,
+     * and moving would never end.
      */
     boolean isSparse() {
         return neededBytes() > 2 * (bytes + messages * Block.HEADER_BYTES) + SLACK_BYTES;
     }
 
-    /** Selects the oldest extent and as many of its successors as fit into one. They stop growing. */
+    /**
+     * Selects the extents to move: the oldest, and as many of its successors as fit into one extent with it. No further
+     * message is appended to them.
+     */
     List<Extent> beginMove() {
         growing = null;
         List<Extent> selected = new ArrayList<>();
@@ -208,7 +220,10 @@ final class LogIndex {
         return List.copyOf(byOffset.values());
     }
 
-    /** Discards the stored tags of any other scheme. */
+    /**
+     * Sets the scheme by which tags are derived. If it has changed, all stored tags are discarded, and are written
+     * again later.
+     */
     void useTagScheme(String scheme) {
         long hash =
                 UUID.nameUUIDFromBytes(scheme.getBytes(StandardCharsets.UTF_8)).getLeastSignificantBits();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Rebuilds a log's index from its last checkpoint and the entries after it. */
 final class LogRecovery {
-    /** The first step of the search, in Kafka offsets. */
+    /** How many Kafka offsets the first step of the search for the last checkpoint reads. */
     private static final long FIRST_STEP = 8;
 
     private static final long STEP_BYTES = 1 << 20;
@@ -35,7 +35,10 @@ final class LogRecovery {
         index.advance(claim);
     }
 
-    /** Kafka reads only forwards, so the search steps back from the end. */
+    /**
+     * Finds the last checkpoint; null if there is none. Kafka reads only forwards, so the search reads one range after
+     * another, going back from the end.
+     */
     private static @Nullable LogEntry lastCheckpoint(EntryLog entries, long start, long end) {
         long from = end;
         long width = FIRST_STEP;
@@ -52,7 +55,10 @@ final class LogRecovery {
 
     /** One read of the search. */
     private static final class Step implements Consumer<LogEntry> {
-        /** The next step reads up to here, because this one may have begun within an entry. */
+        /**
+         * The start of the first complete entry that this step has read. The next step reads up to here, because this
+         * one may have begun in the middle of an entry.
+         */
         long firstEntry;
 
         long bytes;

@@ -24,16 +24,22 @@ import org.apache.kafka.common.errors.TimeoutException;
 public final class Readers implements AutoCloseable {
     private static final int CONCURRENT_READS = 4;
     private static final int MAX_IDLE = 8;
-    /** Each is a quarter above the former. The last covers an extent that ends with a full batch. */
+    /**
+     * The available fetch sizes, each a quarter larger than the one before. The largest covers an extent that ends with
+     * a full batch.
+     */
     private static final int[] FETCH_KILOBYTES = {288, 360, 450, 562, 703, 879, 1099, 1373};
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    /** Over a quota, Kafka returns nothing until the client's average rate has fallen. */
+    /**
+     * How many empty polls are tolerated during throttling. Over a quota, Kafka returns nothing until the client's
+     * average rate has fallen.
+     */
     private static final int THROTTLED_POLLS = 12;
 
     private final KafkaClients clients;
     private final Semaphore permits = new Semaphore(CONCURRENT_READS, true);
-    /** The least recently used comes first. */
+    /** The idle consumers, the least recently used first. */
     private final List<Reader> idle = new ArrayList<>();
 
     private boolean closed;
@@ -44,7 +50,11 @@ public final class Readers implements AutoCloseable {
         this.clients = clients;
     }
 
-    /** @param expectedBytes 0 if it is unknown */
+    /**
+     * Reads the entries at the Kafka offsets {@code [from, to)}. Blocks.
+     *
+     * @param expectedBytes the approximate size of the range; 0 if it is unknown
+     */
     public void read(TopicPartition partition, long from, long to, long expectedBytes, Consumer<LogEntry> receiver) {
         if (from >= to) {
             return;
@@ -65,8 +75,8 @@ public final class Readers implements AutoCloseable {
     }
 
     /**
-     * A larger range consists of whole pieces, which Kafka returns one at a time and without excess if they exceed the
-     * size.
+     * The smallest fetch size that covers a range. A range beyond the largest size gets the smallest one. Such a range
+     * consists of records that exceed that size, and Kafka returns those one at a time, without fetching further ones.
      */
     private static int fetchBytes(long expectedBytes) {
         return Arrays.stream(FETCH_KILOBYTES)
@@ -102,7 +112,10 @@ public final class Readers implements AutoCloseable {
         }
     }
 
-    /** Prefers a consumer that has the topic's metadata. */
+    /**
+     * Takes an idle consumer with this fetch size, or creates one. It prefers one that last read the same topic, and so
+     * has its metadata.
+     */
     private synchronized Reader borrow(String topic, int fetchBytes) {
         Optional<Reader> fitting = idle.stream()
                 .filter(one -> one.fetchBytes() == fetchBytes)

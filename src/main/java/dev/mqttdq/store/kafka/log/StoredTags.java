@@ -11,10 +11,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * {@link MessageTag}s in entries of their own, so that a new owner need not read the payloads. Each tag is the offset
- * (8 bytes), size (4), whether there is a key (1), its hash (16), the arrival of a resent message (8) and the priority
- * (1). Version 2 adds the arrival (8), the end of the delay (8), the expiry interval or -1 (8), and the group's length
- * (4) and UTF-8 bytes.
+ * Stores the {@link MessageTag}s of messages in log entries of their own, so that a new owner can rebuild the
+ * partition's indexes without reading the payloads. Each tag is the offset (8 bytes), size (4), whether there is a key
+ * (1), its hash (16), the arrival of a resent message (8) and the priority (1). Version 2 adds the arrival (8), the end
+ * of the delay (8), the expiry interval or -1 (8), and the group's length (4) and UTF-8 bytes.
  */
 final class StoredTags {
     private static final int FIXED_BYTES = 66;
@@ -23,7 +23,10 @@ final class StoredTags {
 
     private StoredTags() {}
 
-    /** The version is part of the scheme, so every release rebuilds the tags of another version from the records. */
+    /**
+     * Adds the format version to a tagger's scheme. Tags of another version then count as another scheme, and are
+     * rebuilt from the records.
+     */
     static String versioned(String scheme) {
         return "2 " + scheme;
     }
@@ -51,7 +54,9 @@ final class StoredTags {
         return body.array();
     }
 
-    /** Falls back to the records of extents that have no stored tags. */
+    /**
+     * Reads the tags of all unsettled messages. For an extent without stored tags, they are derived from its records.
+     */
     static void readAll(LogIndex index, EntryLog entries, PartitionLog.Tagger tagger, Consumer<MessageTag> reader) {
         List<MessageTag> tags = new ArrayList<>();
         long loadedTo = 0;

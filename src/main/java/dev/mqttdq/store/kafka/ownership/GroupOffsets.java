@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The group's committed offsets. Kafka accepts them only from a current member, so a commit proves the assignment.
- * Nobody reads the slots topic, but the offsets follow its end, or monitors would show a growing lag. Belongs to the
- * group's worker, except for {@link #forget}.
+ * Commits the consumer group's offsets for the slots topic. Kafka accepts a commit only from a current member, so a
+ * successful one proves that the slot is still assigned to this instance. Nobody reads the slots topic, but the offsets
+ * follow its end, because monitoring tools would otherwise show a growing lag. Confined to the group's thread, except
+ * for {@link #forget}.
  */
 final class GroupOffsets {
     private static final Logger log = LoggerFactory.getLogger(GroupOffsets.class);
@@ -34,8 +35,8 @@ final class GroupOffsets {
     }
 
     /**
-     * Does not block. A quota can delay transactions beyond the lease time, so these commits renew the leases
-     * meanwhile.
+     * Commits the offsets that are due, without blocking. During throttling it commits at every call, and each success
+     * renews the leases, because a quota can delay the transactions that usually renew them beyond the lease time.
      */
     void update(KafkaConsumer<?, ?> consumer, List<SlotWriter> active) {
         long now = context.nanoTime().getAsLong();

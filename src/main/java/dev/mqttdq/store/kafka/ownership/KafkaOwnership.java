@@ -15,7 +15,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A unit belongs to the instance that has claimed its slot. */
+/**
+ * Ownership through slots. Each unit, which is a bridge or a queue, is placed in a slot, and belongs to the instance
+ * that has claimed that slot.
+ */
 public final class KafkaOwnership implements Ownership {
     private final Member self;
     private final UnitTableStore units;
@@ -67,7 +70,7 @@ public final class KafkaOwnership implements Ownership {
     public @Nullable Lease lease(LogId root) {
         Unit unit = units.find(root);
         SlotWriter writer = unit == null ? null : group.writer(unit.slot());
-        // The slot is read again because the claim may just have loaded a newer catalog.
+        // Look up the unit's slot again. The claim may just have loaded a newer catalog, in which the unit has moved.
         return writer != null && writer.isActive() && slot(root) == writer.slot() ? writer : null;
     }
 
@@ -136,7 +139,10 @@ public final class KafkaOwnership implements Ownership {
                 UnitTable.VERSION);
     }
 
-    /** Differs whenever an answer has changed through a heartbeat or a timeout. */
+    /**
+     * A value that changes whenever a heartbeat or a timeout has changed the owners, the peers or the agreement on
+     * settings. The caller compares it with the last one to decide whether to notify the watchers.
+     */
     public Object state() {
         return List.of(
                 owners(),

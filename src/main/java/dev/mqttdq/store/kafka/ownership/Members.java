@@ -18,15 +18,18 @@ import org.jspecify.annotations.Nullable;
  * monotonic clock. Used for routing and for agreement on the configuration, never for fencing. Thread-safe.
  */
 public final class Members {
-    /** A silent instance may only be reconnecting, so its configuration counts for this many timeouts. */
+    /**
+     * An instance that sends no heartbeats is remembered for this many timeouts. It may only be reconnecting, so its
+     * configuration must still count.
+     */
     private static final int REMEMBERED_TIMEOUTS = 3;
 
     /**
-     * Sent as JSON. Fields may be added, but not changed.
+     * The state that each instance publishes periodically, as JSON. Fields may be added, but not changed.
      *
-     * @param instance unique to a process
-     * @param settings digests by subject
-     * @param unitTable the highest version of the {@link UnitTable} that it reads; absent for version 1
+     * @param instance an ID that is unique to the process
+     * @param settings a digest of its applied settings for each subject, such as bridges or queues
+     * @param unitTable the highest version of the {@link UnitTable} that it can read; absent for version 1
      */
     public record Heartbeat(
             String instance,
@@ -51,7 +54,11 @@ public final class Members {
     private @Nullable Seen own;
     private long connectedSince;
 
-    /** @param timeout varies, because a quota delays heartbeats too */
+    /**
+     * Creates an empty view.
+     *
+     * @param timeout how long a heartbeat stays valid; it varies, because a quota delays heartbeats too
+     */
     public Members(String self, Supplier<Duration> timeout, LongSupplier nanoTime) {
         this.self = self;
         this.timeout = timeout;
@@ -67,7 +74,8 @@ public final class Members {
         if (heartbeat.instance().equals(self)) {
             if (!isConnected()) {
                 connectedSince = now;
-                // An outage says nothing about the others.
+                // This instance was cut off, so the silence of the others says nothing about them. Restart their
+                // timeouts.
                 others.replaceAll((instance, seen) -> new Seen(seen.heartbeat(), now));
             }
             own = new Seen(heartbeat, now);
@@ -84,7 +92,10 @@ public final class Members {
         return own != null && nanoTime.getAsLong() - own.at() <= timeout();
     }
 
-    /** During an outage, those that were alive when it began. */
+    /**
+     * The other instances with a recent heartbeat. During an outage of this instance, they are those that were alive
+     * when it began.
+     */
     private Stream<Seen> alive() {
         Seen latest = own;
         return others.values().stream().filter(seen -> latest == null || latest.at() - seen.at() <= timeout());
@@ -94,7 +105,9 @@ public final class Members {
         return alive().map(seen -> seen.heartbeat().member()).distinct().toList();
     }
 
-    /** The other instance that claimed the slot last. */
+    /**
+     * The other instance whose heartbeat most recently listed this slot; null if there is none, or during an outage.
+     */
     synchronized @Nullable Member owner(int slot) {
         return alive().filter(seen -> isConnected() && seen.heartbeat().slots().contains(slot))
                 .max(Comparator.comparingLong(Seen::at))
@@ -102,7 +115,10 @@ public final class Members {
                 .orElse(null);
     }
 
-    /** True only after listening long enough to have heard every instance. */
+    /**
+     * Whether all instances announce this digest. It is false until this instance has been connected for a whole
+     * timeout, and so must have heard from every other.
+     */
     synchronized boolean agreeOn(String subject, String digest) {
         return own != null
                 && isConnected()

@@ -22,15 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This instance's membership in the consumer group that assigns the slots. Thread-safe; the consumer belongs to its
- * worker.
+ * This instance's membership in the consumer group that assigns the slots. A <i>slot</i> is a partition of the slots
+ * topic, and stands for a set of bridges and queues. Thread-safe; the consumer is confined to the worker thread.
  */
 public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SlotGroup.class);
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
-    /** A claim that ends sooner counts as failed, because it may not have reached all of its partitions. */
+    /**
+     * A claim must last this long to count as successful. One that ends sooner may never have been able to write to all
+     * partitions of its slot.
+     */
     private static final Duration SUCCESSFUL_CLAIM = Duration.ofSeconds(30);
 
     private final SlotWriter.Context context;
@@ -92,7 +95,7 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
         return !assigned.isEmpty();
     }
 
-    /** Whether it cannot commit to a slot that is assigned to it. */
+    /** Whether this instance cannot commit to a slot that is assigned to it. */
     public boolean isStalled() {
         return assigned.values().stream()
                 .anyMatch(writer -> writer.problem() != null
@@ -100,7 +103,7 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
                         || (writer.isClaiming() && claimFailures.containsKey(writer.slot())));
     }
 
-    /** Returns the failed claims of the slot that has the most, among those that do not work now. */
+    /** The longest series of failed claims among the slots that are assigned to this instance and do not work now. */
     public FailedClaims failedClaims() {
         return assigned.values().stream()
                 .filter(writer -> !owns(writer.slot()) && writer.lasted().compareTo(SUCCESSFUL_CLAIM) < 0)
@@ -132,7 +135,8 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
             }
         }
         if (!failed.isEmpty()) {
-            // Without this proof, a claim could fence the rightful owner.
+            // Prove that the slots are still assigned here before claiming them again. Otherwise the claim could fence
+            // the rightful owner.
             offsets.proveAssignment(consumer, failed.get(0), REQUEST_TIMEOUT);
             failed.forEach(this::reclaim);
         }
@@ -165,7 +169,7 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
         KafkaConsumer<byte[], byte[]> member = Objects.requireNonNull(consumer);
         member.pause(partitions);
         for (TopicPartition partition : partitions) {
-            // Nothing is read, so the position needs no lookup.
+            // Set a position, so that the consumer does not look one up. Nothing is ever read from these partitions.
             member.seek(partition, 0);
             claim(partition.partition());
         }
@@ -211,7 +215,8 @@ public final class SlotGroup implements ConsumerRebalanceListener, AutoCloseable
 
     private void leaveGroup() {
         if (consumer != null) {
-            // First, because the handover would use up the time for the request to leave.
+            // Hand the slots over before closing the consumer. Within close(), the handover would use up the time for
+            // the request to leave the group.
             release(List.copyOf(assigned.keySet()));
             KafkaConsumer<byte[], byte[]> member = consumer;
             consumer = null;

@@ -28,9 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One claim of a slot. It fences the former owner, then commits all waiting writes of the slot's logs in one
- * transaction at a time. Any failure ends the claim, because only reopening the logs can tell what was stored.
- * Thread-safe; the producer belongs to its thread.
+ * One <i>claim</i> of a slot, which is an attempt of this instance to own that set of bridges and queues and to write
+ * their logs. It fences the former owner, then commits all waiting writes of the slot's logs in one transaction at a
+ * time. Any failure ends the claim, because only reopening the logs can tell what was stored. Thread-safe; the producer
+ * belongs to its thread.
  */
 public final class SlotWriter implements Lease {
     private static final Logger log = LoggerFactory.getLogger(SlotWriter.class);
@@ -38,8 +39,8 @@ public final class SlotWriter implements Lease {
     private static final int COMMIT_ATTEMPTS = 2;
 
     /**
-     * Two request timeouts. Well below the time after which the commit fails, so that the nodes can be probed
-     * meanwhile.
+     * A commit that takes longer than this, which is two request timeouts, counts as a stall. That is well before the
+     * commit fails, so that the Kafka nodes can be probed meanwhile.
      */
     private static final Duration SLOW_COMMIT = Duration.ofSeconds(6);
 
@@ -74,7 +75,10 @@ public final class SlotWriter implements Lease {
     private final int slot;
     private final Context context;
     private final Thread thread;
-    /** Bounded by the callers: three writes for each log and one for each MQTT connection. */
+    /**
+     * The writes for the next transaction. The callers bound their number: three for each log, and one for each MQTT
+     * connection.
+     */
     private final List<Write> waiting = new ArrayList<>();
 
     private final Set<TopicPartition> openLogs = new HashSet<>();
@@ -138,12 +142,18 @@ public final class SlotWriter implements Lease {
         return Duration.ofNanos(confirmedAt - createdAt);
     }
 
-    /** The end of its partition of the slots topic; 0 until the claim has succeeded. */
+    /**
+     * The end offset of this slot's partition in the slots topic, to which {@link #confirm} writes; 0 until the claim
+     * has succeeded.
+     */
     long heartbeatsEnd() {
         return heartbeatsEnd;
     }
 
-    /** Renews the lease: Kafka reassigns a member's slots no sooner than the lease time after it last heard from it. */
+    /**
+     * Renews the lease after the consumer group has confirmed the assignment. That is safe, because Kafka reassigns a
+     * member's slots no sooner than the lease time after it last heard from that member.
+     */
     void assignedAt(long nanoTime) {
         assignedAt = nanoTime;
     }
@@ -159,18 +169,25 @@ public final class SlotWriter implements Lease {
                 : reason;
     }
 
-    /** Writes a record, because an empty transaction succeeds on a fenced producer. */
+    /**
+     * Proves that this instance still owns the slot, by committing a record to the slots topic. An empty transaction
+     * would not prove it, because that succeeds even on a fenced producer.
+     */
     @Override
     public CompletableFuture<Range> confirm() {
         return write(List.of(new ProducerRecord<>(context.slotsTopic(), slot, null, new byte[] {LogEntry.FORMAT})))
                 .thenApply(range -> {
-                    // The transaction marker follows.
+                    // Add one for the transaction marker that follows the record.
                     heartbeatsEnd = range.to() + 1;
                     return range;
                 });
     }
 
-    /** @param records all for one partition */
+    /**
+     * Adds records to the next transaction. The result is their offsets, once it is committed.
+     *
+     * @param records records that all go to one partition
+     */
     public synchronized CompletableFuture<Range> write(List<ProducerRecord<byte[], byte[]>> records) {
         if (hasEnded()) {
             return CompletableFuture.failedFuture(lost());
@@ -196,7 +213,10 @@ public final class SlotWriter implements Lease {
         }
     }
 
-    /** Withdraws the lease, and ends once the units have recorded their settlements and closed their logs. */
+    /**
+     * Withdraws the lease. The claim ends, and the result completes, once the slot's bridges and queues have recorded
+     * their settlements and closed their logs.
+     */
     synchronized CompletableFuture<Void> release() {
         if (openLogs.isEmpty() || problem() != null) {
             abandon("slot " + slot + " was handed over");
@@ -206,7 +226,7 @@ public final class SlotWriter implements Lease {
         return ended;
     }
 
-    /** Ends at once, and fails the writes in flight. */
+    /** Ends the claim at once, and fails the writes in flight. */
     void abandon(String reason) {
         if (end(reason)) {
             thread.interrupt();
@@ -279,7 +299,8 @@ public final class SlotWriter implements Lease {
             if (untilHeartbeat > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, untilHeartbeat);
             } else if (openLogs.isEmpty() && !context.inUse().test(slot)) {
-                // An empty slot needs no proof: a new unit commits before it reads or connects.
+                // Skip the confirming commit for an unused slot. That is safe, because a bridge or queue that is placed
+                // here later commits before it reads or connects.
                 confirmedAt = now();
             } else {
                 confirm();
@@ -316,9 +337,13 @@ public final class SlotWriter implements Lease {
     }
 
     /**
-     * A commit flushes too, but checks for unsent records without a lock. With Kafka 4 it can overtake them, which
-     * fences the producer or commits only a part. A flush has no timeout, and with Kafka 3 it would last as long as an
-     * outage. Waiting for the records instead would add {@code linger.ms} to each commit.
+     * Waits until all records of the transaction are sent.
+     *
+     * <p>A commit flushes too, but it checks for unsent records without a lock. With Kafka 4 it can overtake them,
+     * which fences the producer or commits only a part.
+     *
+     * <p>The producer's flush has no timeout, and with Kafka 3 it would last as long as an outage, so a timer
+     * interrupts it. Waiting for the records' futures instead of flushing would add {@code linger.ms} to each commit.
      */
     private void flush(KafkaProducer<byte[], byte[]> producer) {
         CompletableFuture<Void> flushed = new CompletableFuture<>();
@@ -335,7 +360,10 @@ public final class SlotWriter implements Lease {
         }
     }
 
-    /** A commit that timed out may have succeeded, so the commit is repeated and never the records. */
+    /**
+     * Commits, and retries after a timeout. Only the commit is repeated, never the records, because a commit that timed
+     * out may have succeeded.
+     */
     private void commitTransaction(KafkaProducer<byte[], byte[]> producer) {
         for (int attempt = 1; ; attempt++) {
             try {

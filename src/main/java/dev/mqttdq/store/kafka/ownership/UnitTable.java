@@ -27,16 +27,21 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<String> trash) {
     public static final String KEY = "units.json";
-    /** Holds the pinned units. Its owner is the coordinator. */
+    /**
+     * The slot of the <i>pinned</i> units, which must all run on one instance. Its owner is the <i>coordinator</i>,
+     * which cleans up for the whole deployment.
+     */
     public static final int FIRST_SLOT = 0;
 
     /** Version 2 adds {@link Generation#recovered}, and is written only while a generation has it. */
     public static final int VERSION = 2;
 
     /**
-     * @param id the prefix of its topics; never reused, so that a late deletion hits nothing in use
+     * The entry of one bridge or queue.
+     *
+     * @param id the prefix of its topics' names; it is never reused, so that a late deletion cannot hit a topic in use
      * @param created how many generations it has had
-     * @param generations oldest first
+     * @param generations its sets of partitions, oldest first
      * @param delivered the topic of the messages that are kept for a replay, or of a queue's buffered outcomes
      */
     public record Unit(
@@ -86,9 +91,13 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
     }
 
     /**
-     * @param partitions those that have not been deleted
-     * @param byEdgeNode true if it is known to have each Sparkplug edge node in one partition; earlier releases omit it
-     * @param recovered true if it was adopted when the bridge had a queue already; absent otherwise
+     * One set of partitions, in one topic. A bridge gets a new generation when its number of partitions changes.
+     *
+     * @param partitions the indexes of the partitions that have not been deleted
+     * @param byEdgeNode true if all messages of each Sparkplug edge node are known to be in one partition; earlier
+     *     releases omit it
+     * @param recovered true if the generation was taken over from a renamed bridge when this bridge had a queue
+     *     already; absent otherwise
      */
     public record Generation(
             String topic,
@@ -122,7 +131,10 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
         return units.values().stream().flatMap(unit -> unit.topics().stream()).collect(Collectors.toSet());
     }
 
-    /** The first slot always counts, because its owner is the coordinator. */
+    /**
+     * Whether any unit is placed in this slot. The first slot always counts as in use, because its owner is the
+     * coordinator.
+     */
     public boolean isInUse(int slot) {
         return slot == FIRST_SLOT || units.values().stream().anyMatch(unit -> unit.slot() == slot);
     }
@@ -132,8 +144,8 @@ public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<St
     }
 
     /**
-     * The lowest of the slots with the fewest units. Kafka balances by count, so empty slots are filled before new ones
-     * are added.
+     * The slot for a new unit: the one with the fewest units, and the lowest of those. Kafka gives each instance the
+     * same number of slots, so a slot that has become empty is filled again before a new one is added.
      */
     int leastUsedSlot(int maxSlots) {
         Map<Integer, Long> counts =

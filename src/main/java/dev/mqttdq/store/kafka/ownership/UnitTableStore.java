@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads and changes the {@link UnitTable}. Only a unit's owner can change its entry. Thread-safe. */
+/**
+ * Reads and changes the {@link UnitTable}. Only the instance that owns a bridge or queue can change its entry.
+ * Thread-safe.
+ */
 public final class UnitTableStore {
     private static final Logger log = LoggerFactory.getLogger(UnitTableStore.class);
     private static final int READABLE_ID_LENGTH = 60;
@@ -42,7 +45,7 @@ public final class UnitTableStore {
                 + "\\.(bridge|queue)-[A-Za-z0-9-]*-[0-9a-f]{8}\\.([0-9]+|(dead|delivered)-[0-9a-f]{8})");
     }
 
-    /** Called by the thread that follows the catalog. */
+    /** Reloads the table if its document has changed. Called by the thread that follows the catalog. */
     public void refresh() {
         long stored = catalog.revision(UnitTable.KEY);
         if (stored != revision) {
@@ -55,7 +58,7 @@ public final class UnitTableStore {
         return table;
     }
 
-    /** Whether this deployment names its log topics like that. */
+    /** Whether the name has the form that this deployment gives to its log topics. */
     public boolean isLogTopic(String topic) {
         return logTopic.matcher(topic).matches();
     }
@@ -68,7 +71,10 @@ public final class UnitTableStore {
         return Optional.ofNullable(find(root)).orElseThrow(() -> notOwned(root));
     }
 
-    /** Never one that is still claiming: it waits for the catalog, so a catalog change must not wait for it. */
+    /**
+     * The writer of a unit's slot; throws if this instance does not own the unit. A writer that is still claiming its
+     * slot is never returned. It is waiting for the catalog, so a catalog change that waited for it would deadlock.
+     */
     public SlotWriter writer(LogId root) {
         return Optional.ofNullable(group.writer(get(root).slot()))
                 .filter(writer -> !writer.isClaiming())
@@ -79,7 +85,10 @@ public final class UnitTableStore {
         return new StorageException(StorageException.Kind.IO, "this instance does not own " + root);
     }
 
-    /** Does not block. */
+    /**
+     * Adds a new unit to the table and chooses its slot. Does not block, and does nothing if the unit is already
+     * listed.
+     */
     void place(LogId root, boolean pinned) {
         String key = root.location();
         if (find(root) != null || !placing.add(key)) {

@@ -11,20 +11,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when this instance leaves its slots to the others. Kafka keeps a member for as long as it reaches the group
- * coordinator, even if it cannot work. The last member never yields. Runs on one worker; any thread may call
- * {@link #reason}.
+ * Decides when this instance <i>yields</i>: it leaves the consumer group, so that the other instances get its slots.
+ * That is needed because Kafka keeps a member for as long as it reaches the group coordinator, even if it cannot work.
+ * The last member never yields. Confined to one thread, except for {@link #reason}.
  */
 public final class YieldPolicy {
     private static final Logger log = LoggerFactory.getLogger(YieldPolicy.class);
     private static final int MAX_FAILED_CLAIMS = 3;
-    /** Counted from the stall. By then Kafka has stopped listing a node that died, which is no reason to yield. */
+    /**
+     * How long a node must stay unreachable, from the start of the stall, before this instance yields. By then Kafka
+     * has stopped listing a node that died. A dead node affects all instances, so it is no reason to yield.
+     */
     private static final Duration UNREACHABLE_LIMIT = Duration.ofSeconds(9);
 
     private static final Duration FIRST_ABSENCE = Duration.ofSeconds(10);
     private static final Duration LONGEST_ABSENCE = Duration.ofMinutes(5);
 
-    /** Its methods block, and throw if Kafka does not answer. */
+    /** The checks of the Kafka cluster. They block, and throw if Kafka does not answer. */
     public interface Cluster {
         /** The nodes that Kafka lists as alive, but that do not answer this instance. */
         List<String> unreachableNodes();
@@ -55,13 +58,17 @@ public final class YieldPolicy {
         return reason;
     }
 
-    /** @param stalled whether this instance has slots, but cannot commit to one or gets no heartbeats */
+    /**
+     * Yields, or returns to the group, if the situation calls for it.
+     *
+     * @param stalled whether this instance has slots, but cannot commit to one or gets no heartbeats
+     */
     public void evaluate(boolean stalled, FailedClaims claims) {
         if (reason != null) {
             considerReturn();
         } else if (stalled || !unreachableSince.isEmpty()) {
-            // A silent node is watched until it answers, because a new claim can succeed without it and then stall
-            // again.
+            // Keep watching an unreachable node even after the stall has ended, because a new claim can succeed without
+            // that node and then stall again.
             String cause = cause(claims);
             if (stalled && cause != null && cluster.groupSize() > 1) {
                 yieldBecause(cause);
