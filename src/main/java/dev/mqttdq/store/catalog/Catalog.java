@@ -44,7 +44,7 @@ public interface Catalog {
     /** Extends a document, with {@link Durability#BEST_EFFORT}. */
     void append(String key, byte[] more);
 
-    /** Makes the appended text of an existing document durable. A shared catalog does nothing. */
+    /** Makes the appended text of an existing document durable. In a shared catalog this does nothing. */
     default void sync(String key) {}
 
     /** Does nothing if the key is missing. */
@@ -55,12 +55,12 @@ public interface Catalog {
         delete(key);
     }
 
-    /** Where an operator finds the document. */
+    /** Describes where the document is stored, for messages to the operator. */
     String locate(String key);
 
     /**
-     * Whether other instances write here too. A shared catalog is empty until it has loaded, which precedes any
-     * ownership.
+     * Whether other instances write here too. A shared catalog is empty until it has loaded. This instance owns no
+     * bridge or queue before that.
      */
     default boolean isShared() {
         return false;
@@ -71,7 +71,7 @@ public interface Catalog {
         return true;
     }
 
-    /** Changes when another instance may have written the document. Does not block. */
+    /** A number that changes when another instance may have written the document. Does not block. */
     default long revision(String key) {
         return 0;
     }

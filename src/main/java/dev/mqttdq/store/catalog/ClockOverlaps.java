@@ -5,26 +5,33 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The ranges of stamps that the {@link MessageClock} has skipped. It is saved only hourly, so a run that starts with a
- * late system clock after a power failure would repeat the last stamps of the previous run. A step of the system clock
- * would then move the times of both runs.
+ * The ranges of <i>stamps</i>, which are message arrival times, that the {@link MessageClock} has skipped. The clock is
+ * saved only hourly. After a power failure, a run that starts with its system clock behind would therefore repeat the
+ * last stamps of the previous run. A later correction for a step of the system clock could not tell the two runs apart,
+ * and would move the times of both. So the new run skips the overlapping range.
  *
- * <p>A skip only renumbers: the clock's state moves by it, and so does each earlier stamp before it is used. No age
- * changes, so a wrong file time cannot drop a message. A stamp beyond a skip that was too short counts as made in the
- * later run, so it is younger than it really is.
+ * <p>A skip only renumbers stamps: the clock's state moves forward by it, and so does each earlier stamp before it is
+ * used. No age changes, so a wrong file time, from which the skip is computed, cannot make a message expire. If a skip
+ * was too short, the earlier run's stamps beyond it count as stamps of the later run, so their messages seem younger
+ * than they are.
  *
- * @param all oldest first
+ * @param all the skipped ranges, oldest first
  */
 record ClockOverlaps(List<Overlap> all) {
 
     static final ClockOverlaps NONE = new ClockOverlaps(List.of());
 
-    /** The earliest are forgotten, which adds their length to the age of the messages before them. */
+    /**
+     * Beyond this number, the earliest overlaps are forgotten. That adds their length to the age of the messages that
+     * were stamped before them.
+     */
     private static final int MAX_OVERLAPS = 200;
 
     /**
+     * One skipped range.
+     *
      * @param from the stamp with which a run would have begun
-     * @param to its first stamp
+     * @param to the stamp with which it did begin
      */
     record Overlap(long from, long to) {}
 
@@ -34,7 +41,7 @@ record ClockOverlaps(List<Overlap> all) {
                 .toList());
     }
 
-    /** Adds the skips since a stamp to it, so that it compares with the clock's present state. */
+    /** Adds to a stamp all skips that were made after it, so that it can be compared with the clock's present state. */
     long renumbered(long stamp) {
         long skipped = 0;
         for (int i = all.size() - 1; i >= 0 && stamp < all.get(i).to; i--) {
@@ -44,8 +51,9 @@ record ClockOverlaps(List<Overlap> all) {
     }
 
     /**
-     * A stamp of the same run that no later run overlaps. Renumbered, a stamp within an overlap would get the
-     * corrections of the later run.
+     * Returns the stamp itself or, if it lies within an overlap, the last stamp before that overlap. The result is used
+     * to look up the corrections of the stamp's own run. A renumbered stamp from within an overlap would get those of
+     * the later run.
      */
     long beforeOverlap(long stamp) {
         for (int i = all.size() - 1; i >= 0 && stamp < all.get(i).to; i--) {

@@ -6,31 +6,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The occasions on which the wall clock fell behind the last known time, and has not caught up since. It was wrong
- * either before or after each. A jump that makes up for one is therefore no proof of downtime. Not thread-safe.
+ * The <i>setbacks</i> of the system clock: the occasions on which it fell behind the last known time, and has not
+ * caught up since. The clock was wrong either before or after each of them. A later forward jump that makes up for a
+ * setback may therefore be a mere correction, and does not prove that the service was down for that long. Not
+ * thread-safe.
  */
 final class ClockSetbacks {
 
     private static final int MAX_SETBACKS = 16;
 
     /**
-     * @param firstStamp the first stamp after it
-     * @param offset message time minus wall clock before it
+     * One setback.
+     *
+     * @param firstStamp the first message time that was stamped after the setback
+     * @param offset message time minus system time, before the setback
      */
     record Setback(long firstStamp, long offset) {}
 
-    /** Oldest first. */
+    /** The setbacks that have not been made up for, oldest first. */
     private final List<Setback> open = new ArrayList<>();
 
     void add(long firstStamp, long offset) {
         if (open.size() == MAX_SETBACKS) {
-            // This merges the two oldest.
+            // Merge the two oldest by keeping the first, which then covers both.
             open.remove(1);
         }
         open.add(new Setback(firstStamp, offset));
     }
 
-    /** Removes those that a wall clock with this offset has made up for, and returns the oldest of them. */
+    /**
+     * Removes the setbacks that the system clock has made up for, given the present offset of message time from system
+     * time. Returns the oldest of them; null if there is none.
+     */
     @Nullable
     Setback recover(long offset) {
         Setback oldest = null;
@@ -40,7 +47,7 @@ final class ClockSetbacks {
         return oldest;
     }
 
-    /** Follows the clock when it skips an {@linkplain ClockOverlaps overlap}. */
+    /** Shifts all setbacks when the message clock skips an {@linkplain ClockOverlaps overlap}. */
     void renumber(long skipMillis) {
         open.replaceAll(each -> new Setback(each.firstStamp + skipMillis, each.offset + skipMillis));
     }

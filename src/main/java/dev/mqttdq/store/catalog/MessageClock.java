@@ -21,16 +21,19 @@ import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The time base of message ages: the wall clock without the steps observed while running. Downtime counts as age,
- * unless the wall clock cannot have been right. Thread-safe.
+ * The clock that stamps messages with their arrival time, and from which their ages are computed. It follows the system
+ * clock, called the wall clock here, but leaves out the steps that it observes while the service runs. A <i>run</i> is
+ * one execution of the service. The downtime between two runs counts towards a message's age, unless the wall clock
+ * cannot have been right. Thread-safe.
  *
  * <ul>
- *   <li>A step adds to no message's proven age, because earlier runs may have had the same wrong clock. It adds to the
- *       presumed age of the messages of earlier runs.
- *   <li>A wall clock before the build's date or the last known time is suspect. A downtime in which it catches up does
- *       not count for the messages that it has stamped.
- *   <li>A stamp that was made under a right wall clock keeps its {@linkplain #originalTime time}, whatever later runs
- *       start with.
+ *   <li>A message has a <i>proven</i> age, which no step increases, and a <i>presumed</i> age. A step adds to the
+ *       presumed age of the messages of earlier runs. It does not add to their proven age, because those runs may have
+ *       had the same wrong clock.
+ *   <li>A wall clock that is before the build's date or the last known time is probably wrong. If it catches up during
+ *       a downtime, that downtime does not count for the messages that were stamped under the wrong clock.
+ *   <li>A stamp that was made under a right wall clock keeps its {@linkplain #originalTime time}, whatever the wall
+ *       clock shows when later runs start.
  * </ul>
  */
 public final class MessageClock implements AgeClock, AutoCloseable {
@@ -40,15 +43,21 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private static final String KEY = "clock.properties";
     private static final int VERSION = 4;
 
-    /** Smaller differences between the two clocks are measurement noise. */
+    /**
+     * The smallest difference between the wall clock and the monotonic clock that counts as a step. Smaller ones are
+     * measurement noise.
+     */
     private static final long STEP_MILLIS = 2_000;
 
     private static final int READ_ATTEMPTS = 3;
 
-    /** Each save writes about 50 KB to the device. */
+    /** The clock is saved only this often, because each save writes about 50 KB to the storage device. */
     private static final long SAVE_INTERVAL_MILLIS = Duration.ofHours(1).toMillis();
 
-    /** A power failure can undo the last updates of a file's time, although its data is durable. */
+    /**
+     * The margin that is added to a file's modification time. A power failure can undo the last updates of that time,
+     * although the file's data is durable.
+     */
     private static final long FILE_TIME_MARGIN_MILLIS = Duration.ofMinutes(1).toMillis();
 
     /** With shared storage, the downtime of a bridge is about the time that another instance needs to take it over. */
@@ -62,7 +71,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     private final long buildMillis;
     private final Duration downtime;
 
-    /** The first stamp of this run, or of the wrong clock that a step in this run has corrected. */
+    /**
+     * The lowest stamp that a step in this run leaves unchanged. It is the first stamp of this run or, once a step has
+     * corrected a wrong clock, the first stamp that was made under that clock.
+     */
     private long firstStamp;
 
     private volatile Alignment alignment;
@@ -75,22 +87,30 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     /** Whether the wall clock of this run is before the build's date, or began before the end of the previous run. */
     private boolean behind;
 
-    /** Like {@link #behind}, but also by weaker evidence, which must change no age. */
+    /**
+     * Like {@link #behind}, but also set on weaker evidence. It is only reported, and must not affect any message's
+     * age.
+     */
     private volatile boolean seemsBehind;
 
     private long saveAt;
 
     /**
+     * How this clock relates to the other clocks at present.
+     *
      * @param skew wall clock minus monotonic clock
      * @param offset this clock minus wall clock
-     * @param corrections lead to the presumed time of a stamp
+     * @param corrections the shifts that turn a stamp into its presumed time
      * @param downtimes the part of the corrections that does not come from steps
-     * @param setbacks a copy of the open ones, for readers without the lock
+     * @param setbacks a copy of the setbacks that have not been made up for, for readers without the lock
      */
     private record Alignment(
             long skew, long offset, StampCorrections corrections, StampCorrections downtimes, List<Setback> setbacks) {
 
-        /** The offset before the first open setback that followed a stamp, or else the present one. */
+        /**
+         * The offset that converts this stamp to wall time. If the wall clock was set back after the stamp, that is the
+         * offset before the first such setback; otherwise it is the present offset.
+         */
         long offsetAt(long stamp) {
             for (Setback setback : setbacks) {
                 if (stamp < setback.firstStamp()) {
@@ -120,7 +140,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         setbacks = value(catalog, stored, "setbacks", "", ClockSetbacks::parse);
         long offset = number(catalog, stored, "offset");
         StampCorrections corrections = value(catalog, stored, "corrections", "", StampCorrections::parse);
-        // Version 2 does not tell steps from downtimes.
+        // Version 2 of the file does not distinguish steps from downtimes, so its forward corrections are taken as
+        // downtimes.
         StampCorrections downtimes =
                 value(catalog, stored, "downtimes", corrections.onlyForward().format(), StampCorrections::parse);
         overlaps = value(catalog, stored, "overlaps", "", ClockOverlaps::parse);
@@ -133,7 +154,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
             long reached = number(catalog, stored, "reached");
             boolean wasWrong = stored.containsKey("implausible") || reached - offset < buildMillis;
             if (wasWrong && setbacks.isEmpty()) {
-                // Version 1 does not record the first wrong stamp, so all its stamps count as wrong.
+                // Version 1 of the file does not record the first wrong stamp, so all its stamps count as wrong.
                 setbacks.add(number(catalog, stored, "implausible"), offset);
             }
             hadSetbacks = !setbacks.isEmpty();
@@ -156,12 +177,17 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         }
         if (behind || hadSetbacks || overlapped) {
             save();
-            // The first poll saves again. Otherwise the next run could begin with the same stamp as this one.
+            // Make the first poll save again. Otherwise, after a crash, the next run could begin with the same stamp as
+            // this one.
             saveAt = 0;
         }
     }
 
-    /** @param savedAt the wall time at which the previous run has last saved the clock; 0 if it has not */
+    /**
+     * The time since the previous run last saved the clock or wrote to the store.
+     *
+     * @param savedAt the wall time at which the previous run last saved the clock; 0 if it never did
+     */
     private static Duration measureDowntime(long wall, long savedAt, LongUnaryOperator lastWrite) {
         long lastActive = Math.max(savedAt, lastWrite.applyAsLong(Long.MAX_VALUE));
         long millis = lastActive <= 0 ? 0 : Math.max(0, wall - lastActive);
@@ -178,7 +204,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     }
 
     /**
-     * Continues after the stamps that the previous run made since its last save, if this run would repeat them.
+     * Moves this clock past the stamps that the previous run made after its last save, if this run would otherwise
+     * repeat them. See {@link ClockOverlaps}.
      *
      * @return whether it skipped any
      */
@@ -224,7 +251,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
                 previous.downtimes().withoutDowntime(recovered.firstStamp(), reached, now));
     }
 
-    /** The plain wall clock. Instances that share messages need one time base, so none can compensate its own steps. */
+    /**
+     * Creates a clock that is the plain wall clock, for shared storage. Instances that share messages need one time
+     * base, so none of them can compensate for the steps of its own clock.
+     */
     public MessageClock(InstantSource messageClock) {
         this.messageClock = messageClock;
         nanoTime = () -> TimeUnit.MILLISECONDS.toNanos(messageClock.millis());
@@ -235,7 +265,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         alignment = align(0, 0, StampCorrections.NONE, StampCorrections.NONE);
     }
 
-    /** An unreadable file must not stop all bridges. */
+    /**
+     * Reads the saved state. If the file stays unreadable, the clock starts without it, because that must not stop all
+     * bridges.
+     */
     private static Properties load(Catalog catalog) {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -290,7 +323,8 @@ public final class MessageClock implements AgeClock, AutoCloseable {
     @Override
     public long corrected(long stamp) {
         Alignment current = alignment;
-        // A step back shows that the downtime before this run may have been counted too long.
+        // Use the later of the two times, which gives the smaller age. A forward step then adds nothing to the age. A
+        // backward step reduces it, because it shows that the downtime before this run may have been counted too long.
         long renumbered = overlaps.renumbered(stamp);
         return Math.max(
                 current.downtimes().apply(renumbered), current.corrections().apply(renumbered));
@@ -307,7 +341,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         return corrected.withArrival(corrected.arrivedAtMillis() - alignment.offset());
     }
 
-    /** The stamp by the present system clock. Only a step or a setback of that clock changes the result. */
+    /**
+     * Converts a stamp to the time that it has by the present system clock. Only a step or a setback of that clock
+     * changes the result.
+     */
     public Instant toWallTime(long stamp) {
         Alignment current = alignment;
         return Instant.ofEpochMilli(withCorrectionsOfItsRun(stamp, current) - current.offset());
@@ -330,7 +367,7 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         return seemsBehind;
     }
 
-    /** Reverses {@link #toWallTime}. Of two runs that had this time, the later one is chosen. */
+    /** Reverses {@link #toWallTime}. If this wall time occurred in two runs, the stamp of the later run is returned. */
     public long toStamp(Instant wallTime) {
         Alignment current = alignment;
         long time = Math.addExact(wallTime.toEpochMilli(), current.offset());
@@ -382,14 +419,17 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         if (corrected == null) {
             corrected = behind ? setbacks.latest() : new Setback(firstStamp, before.offset());
         }
-        // A clock that was just set is more credible than any earlier one.
+        // Forget the remaining setbacks, because a clock that was just set is more credible than any earlier one.
         setbacks.clear();
         behind = false;
         firstStamp = Math.min(firstStamp, corrected.firstStamp());
         return before.corrections().plus(firstStamp, offset - corrected.offset());
     }
 
-    /** Retries if the thread was paused between the readings, which would look like a step. */
+    /**
+     * Measures wall clock minus monotonic clock. It retries if the thread was paused between the two readings, because
+     * that would look like a step.
+     */
     private long measureSkew() {
         while (true) {
             long before = monotonicMillis();
@@ -404,7 +444,10 @@ public final class MessageClock implements AgeClock, AutoCloseable {
         return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
     }
 
-    /** Observes steps while no messages flow. */
+    /**
+     * Reads the clock every second, so that a step is noticed even while no messages flow, and saves it when that is
+     * due.
+     */
     @Scheduled(fixedDelay = 1_000)
     synchronized void poll() {
         if (millis() >= saveAt) {

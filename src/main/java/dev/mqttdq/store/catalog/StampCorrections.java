@@ -7,15 +7,21 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
-/** The corrections that a {@link MessageClock} applies to the stamps of earlier runs. They keep the stamps' order. */
+/**
+ * The corrections that a {@link MessageClock} applies to the <i>stamps</i>, the message arrival times, of earlier runs
+ * of the service. They never reverse the order of two stamps.
+ */
 record StampCorrections(List<Shift> shifts) {
 
     static final StampCorrections NONE = new StampCorrections(List.of());
 
-    /** Each boot with a wrong clock adds one or two. The earliest are forgotten. */
+    /** Beyond this number, the earliest shifts are forgotten. Each start with a wrong system clock adds one or two. */
     private static final int MAX_SHIFTS = 200;
 
-    /** Moves the stamps that are lower than {@code before}, but not beyond it. */
+    /**
+     * Adds {@code millis} to each stamp that is lower than {@code before}, but never moves a stamp beyond
+     * {@code before}.
+     */
     record Shift(long before, long millis) {}
 
     long apply(long stamp) {
@@ -29,12 +35,12 @@ record StampCorrections(List<Shift> shifts) {
         return corrected;
     }
 
-    /** No stamp is moved further than this. */
+    /** An upper bound for how far the corrections move any stamp. */
     long reach() {
         return shifts.stream().mapToLong(shift -> Math.abs(shift.millis)).sum();
     }
 
-    /** The same corrections for stamps that are this much higher. */
+    /** The same corrections, for stamps that have all been raised by this amount. */
     StampCorrections renumbered(long skipMillis) {
         return new StampCorrections(shifts.stream()
                 .map(shift -> new Shift(shift.before + skipMillis, shift.millis))
@@ -51,7 +57,7 @@ record StampCorrections(List<Shift> shifts) {
                 .toList());
     }
 
-    /** Omits the shifts that add to an age. */
+    /** Only the shifts that move stamps forward, and so reduce ages. */
     StampCorrections onlyForward() {
         return new StampCorrections(
                 shifts.stream().filter(shift -> shift.millis > 0).toList());

@@ -24,7 +24,7 @@ public final class StoredProperties {
     private final String key;
     private final int version;
     private final Consumer<String> onFailure;
-    /** Empty for a removal. */
+    /** The changes that have not been saved yet. An empty value stands for a removal. */
     private final Map<String, Optional<String>> unsaved = new HashMap<>();
 
     private VersionedProperties current;
@@ -59,7 +59,10 @@ public final class StoredProperties {
         changes.forEach((name, value) -> target.compute(name, (same, old) -> value.orElse(null)));
     }
 
-    /** Grows with each change by any writer, so that a caller can cache what it derives from the entries. */
+    /**
+     * A counter that increases with each change by any writer, so that a caller can cache what it derives from the
+     * entries.
+     */
     public synchronized long modifications() {
         properties();
         return modifications;
@@ -87,8 +90,8 @@ public final class StoredProperties {
     }
 
     /**
-     * Makes a change that a crash may undo without harm. A large local document is then saved later, so that a change
-     * to each of its entries does not rewrite it each time.
+     * Makes a change whose loss in a crash does no harm. If the document is large and not shared, it is saved after a
+     * delay, so that changing many of its entries does not rewrite it for each one.
      */
     public synchronized void putLazily(String name, String value) {
         if (later == null || catalog.isShared() || properties().size() <= SMALL_ENTRIES) {
@@ -120,7 +123,8 @@ public final class StoredProperties {
     }
 
     /**
-     * Saves deferred changes and, without another report, those of a failed write. Returns whether all are saved.
+     * Saves the deferred changes, and retries a failed write without reporting its failure again. Returns whether all
+     * changes are saved.
      */
     public synchronized boolean retry() {
         if (failing) {

@@ -13,7 +13,7 @@ public final class VersionedJson {
      * Checks the version before the caller looks at any other field, so that a newer document is never taken for a
      * corrupt one.
      *
-     * @param name of the document, for the error
+     * @param name the name of the document, for the error message
      * @throws StorageException of kind NEWER if its version is above the supported one
      * @throws tools.jackson.core.JacksonException if it is not JSON
      */
