@@ -16,6 +16,8 @@ import java.util.Set;
 public interface BridgeLogs {
 
     /**
+     * The logs of one bridge. A <i>generation</i> is one set of partitions; a new one begins when their number changes.
+     *
      * @param current the partitions that receive new messages
      * @param earlier the partitions of earlier generations, oldest first; they are sent first, to keep the order per
      *     topic
@@ -42,10 +44,16 @@ public interface BridgeLogs {
     /** The names of all bridges that may have stored logs. Touches no storage. */
     Set<String> names();
 
-    /** Moves the logs of a renamed bridge in front of those under {@code root}. All must be closed. */
+    /**
+     * Takes over the logs of a renamed bridge, as generations that are older than those under {@code root}. All logs
+     * must be closed.
+     */
     void adopt(LogId root, LogId former);
 
-    /** How many of the oldest {@link Layout#earlier} generations were adopted when the bridge had a queue already. */
+    /**
+     * How many of the oldest {@link Layout#earlier} generations were taken over from a renamed bridge at a time when
+     * this bridge already had a queue of its own.
+     */
     int recoveredGenerations(LogId root);
 
     /** Starts a new generation if the partition count changed. All logs must be closed. */
@@ -68,7 +76,7 @@ public interface BridgeLogs {
 
     boolean exists(LogId root);
 
-    /** Like {@link #exists}, but false for a location that holds only something else. */
+    /** Like {@link #exists}, but false if the location exists and contains only data other than a queue. */
     default boolean holdsQueue(LogId root) {
         return exists(root);
     }

@@ -17,7 +17,10 @@ public interface Engine {
 
     LogId deadLetterLog(String queueId);
 
-    /** Buffers a queue's outcomes while its {@code outcome_queue} is at another instance, or unavailable. */
+    /**
+     * The log that buffers a queue's outcome records while its {@code outcome_queue} is at another instance, or
+     * unavailable.
+     */
     LogId outcomeLog(String queueId);
 
     Catalog catalog();

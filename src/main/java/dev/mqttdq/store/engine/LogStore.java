@@ -25,7 +25,8 @@ public interface LogStore {
     void delete(LogId id);
 
     /**
-     * Equal for logs that share a device, and so are likely to hang together. Does not throw; the log need not exist.
+     * Identifies the storage device of a log. Logs on the same device have the same value, and are likely to hang
+     * together if it fails. Does not throw; the log need not exist.
      */
     default String volume(LogId id) {
         return "";
@@ -36,7 +37,10 @@ public interface LogStore {
         return List.of();
     }
 
-    /** Whether {@link #open} waits for the network, and bounds its own memory use. */
+    /**
+     * Whether the logs are reached over the network. If so, {@link #open} waits for the network, and limits its own
+     * memory use.
+     */
     default boolean isRemote() {
         return false;
     }

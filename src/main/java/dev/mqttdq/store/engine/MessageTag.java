@@ -13,7 +13,9 @@ public record MessageTag(
         long offset, int bytes, @Nullable KeyHash key, long resentArrival, int priority, String group, Times times) {
 
     /**
-     * @param dueMillis the end of its delay, or else its arrival
+     * The times that decide when a message is due and when it expires.
+     *
+     * @param dueMillis the end of the message's delay, or else its arrival time
      * @param expirySeconds its Message Expiry Interval, if it has one
      */
     public record Times(

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * A compressed set of offsets. The library's own 64-bit bitmaps cannot find a successor without creating an iterator.
- * Not thread-safe.
+ * A compressed set of offsets. It is built from 32-bit Roaring bitmaps, because that library's 64-bit bitmaps cannot
+ * find the next offset without creating an iterator. Not thread-safe. The encoded form, with sizes in bytes:
  *
  * <pre>
  *  4  number of chunks, each: offset divided by 2^31 (8), length (4), the remainders in Roaring's portable format
@@ -22,7 +22,7 @@ public final class OffsetBitmap {
     private static final int CHUNK_BITS = 31;
     private static final int CHUNK_HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
-    /** No chunk is empty. */
+    /** One bitmap for each chunk of 2^31 offsets. No chunk is empty. */
     private final TreeMap<Long, RoaringBitmap> chunks = new TreeMap<>();
 
     private int size;
@@ -46,7 +46,7 @@ public final class OffsetBitmap {
         return ceiling(offset) == offset;
     }
 
-    /** Returns whether it was present. */
+    /** Removes an offset, and returns whether it was present. */
     public boolean remove(long offset) {
         RoaringBitmap chunk = size == 0 ? null : chunks.get(offset >> CHUNK_BITS);
         if (chunk == null || !chunk.checkedRemove(remainder(offset))) {
@@ -59,7 +59,7 @@ public final class OffsetBitmap {
         return true;
     }
 
-    /** Removes those of {@code [from, to)}. */
+    /** Removes the offsets in {@code [from, to)}. */
     public void remove(long from, long to) {
         for (long offset = ceiling(from); offset < to; offset = ceiling(offset)) {
             remove(offset);
@@ -129,7 +129,7 @@ public final class OffsetBitmap {
         chunks.forEach((key, chunk) -> chunk.serialize(target.putLong(key).putInt(chunk.serializedSizeInBytes())));
     }
 
-    /** Fills an empty set. */
+    /** Reads the encoded form into this set, which must be empty. */
     void decode(ByteBuffer source) throws IOException {
         for (int left = source.getInt(); left > 0; left--) {
             long key = source.getLong();

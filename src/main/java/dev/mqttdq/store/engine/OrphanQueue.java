@@ -11,9 +11,9 @@ import java.util.regex.Pattern;
 /**
  * The queue of a bridge that was removed or disabled, or has moved to another directory.
  *
- * @param bridge the name it had
- * @param directory of the whole bridge, absolute
- * @param bytesOnDisk bytes of all files in it
+ * @param bridge the name that the bridge had
+ * @param directory the absolute directory of the whole bridge
+ * @param bytesOnDisk the size of all files in that directory
  */
 public record OrphanQueue(
         String bridge,

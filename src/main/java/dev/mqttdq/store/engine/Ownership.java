@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which instance runs each unit, which is a bridge or a queue. The defaults describe an engine whose data no
- * other instance can reach. Thread-safe, and non-blocking unless stated.
+ * Decides which instance runs each unit, which is a bridge or a queue. The default methods describe an engine whose
+ * data no other instance can reach. Thread-safe, and non-blocking unless stated.
  */
 public interface Ownership {
     Ownership EXCLUSIVE = new Ownership() {};
@@ -32,17 +32,23 @@ public interface Ownership {
         return true;
     }
 
-    /** Pins a local unit whose logs are closed. Blocks, and may throw {@code StorageException}. */
+    /**
+     * Makes a unit of this instance run together with all other pinned units. Its logs must be closed. Blocks, and may
+     * throw {@code StorageException}.
+     */
     default void pin(LogId unit) {}
 
-    /** Null unless this instance is to run the unit. If the result changes, the unit must be stopped. */
+    /**
+     * The lease under which this instance runs the unit; null if it is not to run it. If the result changes, the unit
+     * must be stopped.
+     */
     default @Nullable Lease lease(LogId unit) {
         return isLocal(unit) ? Lease.PERMANENT : null;
     }
 
     /**
-     * Whether this instance may purge or unsubscribe the unit now. Units that were never placed fall to the
-     * coordinator.
+     * Whether this instance may purge or unsubscribe the unit now. For a unit that was never placed, the coordinator
+     * may.
      */
     default boolean isLocal(LogId unit) {
         return true;
@@ -71,13 +77,16 @@ public interface Ownership {
     default void announce(String subject, String digest) {}
 
     /**
-     * Whether all instances announce the same. Until then, what is missing from the local configuration may be wanted
-     * elsewhere.
+     * Whether all instances announce the same settings for this subject. Until they do, nothing may be removed, because
+     * a unit that is missing from the local configuration may still be configured at another instance.
      */
     default boolean isAgreed(String subject) {
         return true;
     }
 
-    /** Registers a non-blocking listener for changes of these answers and of durable documents in the catalog. */
+    /**
+     * Registers a non-blocking listener that runs when the result of any method here may have changed, or a durable
+     * document in the catalog has.
+     */
     default void watch(Runnable changed) {}
 }

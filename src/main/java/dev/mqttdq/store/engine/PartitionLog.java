@@ -26,8 +26,8 @@ public interface PartitionLog {
     record Intact(StoredRecord record) implements Read {}
 
     /**
-     * The records of {@code [from, to)} are unrecoverable. The range is empty after a repair; the caller then reads
-     * again.
+     * The records of {@code [from, to)} are unrecoverable. An empty range means that the log has repaired itself, and
+     * that the caller should read again.
      */
     record Lost(long from, long to) implements Read {}
 
@@ -37,9 +37,9 @@ public interface PartitionLog {
         void read(long from, long to, Consumer<StoredRecord> reader);
     }
 
-    /** Derives tags from records. */
+    /** Derives a {@link MessageTag} from each record. */
     interface Tagger {
-        /** Differs between taggers that derive different tags. */
+        /** A name for the way in which tags are derived. Taggers that derive different tags have different schemes. */
         String scheme();
 
         /** Reads the unsettled records of a range through the partition. */
@@ -47,8 +47,8 @@ public interface PartitionLog {
     }
 
     /**
-     * Reports the tags of all unsettled records, in order. A log whose reads are slow may store tags, and use the
-     * tagger for that until the next call.
+     * Reports the tags of all unsettled records, in order. A log whose reads are slow may store the tags of its
+     * records, to avoid reading them at the next start. It may keep using the tagger for that until the next call.
      *
      * @param tagger null if the partition needs no tags
      */
@@ -58,10 +58,13 @@ public interface PartitionLog {
         }
     }
 
-    /** A live view, changed only by {@link #settle} and {@link #lose}. */
+    /** The settled offsets, as a live view that only {@link #settle} and {@link #lose} change. */
     SettledOffsets settled();
 
-    /** Names the log and its {@linkplain LogStore#volume volume}, for the report of a full volume. Called once. */
+    /**
+     * Tells the log its name and its {@linkplain LogStore#volume volume}, which it needs to report a full volume.
+     * Called once.
+     */
     default void identify(PartitionId id, String volume) {}
 
     /** The offset of the next append. */
@@ -69,7 +72,9 @@ public interface PartitionLog {
 
     Totals totals();
 
-    /** Estimates how many of the oldest messages exceed this limit of {@link Totals#diskShare}. */
+    /**
+     * Estimates how many of the oldest messages must be dropped to bring {@link Totals#diskShare} down to this limit.
+     */
     default long countOverflow(long maxTotalBytes) {
         Totals totals = totals();
         return totals.messagesIn(totals.diskShare() - maxTotalBytes);
@@ -78,7 +83,8 @@ public interface PartitionLog {
     /**
      * The limit of {@link Totals#diskShare} as of the last {@link #checkFreeSpace} or append.
      *
-     * @param guaranteedBytes the limit, unless {@link PartitionSettings#growth} makes it follow the free space
+     * @param guaranteedBytes the configured limit, which is the result unless {@link PartitionSettings#growth} lets it
+     *     grow with the free space
      */
     default long sizeLimit(long guaranteedBytes) {
         return guaranteedBytes;
@@ -127,8 +133,8 @@ public interface PartitionLog {
     long lose(long from, long to);
 
     /**
-     * Makes all settlements so far survive a crash. A power failure may undo the last few while the log
-     * {@link #hasGrown}.
+     * Makes all settlements so far survive a crash of the process. While {@link #hasGrown} is true, a power failure may
+     * still undo the last few.
      */
     CompletableFuture<Void> checkpoint();
 
@@ -144,9 +150,9 @@ public interface PartitionLog {
     void reclaim(LiveRecords live);
 
     /**
-     * The partition gives up its thread, which is the moment to return memory that others need.
+     * Called when the partition gives up its thread. The log should then release memory that other partitions need.
      *
-     * @param idle false if it has more work and only lets others run first
+     * @param idle false if the partition has more work and only lets others run first
      */
     default void suspend(boolean idle) {}
 

@@ -8,7 +8,10 @@ public final class SegmentSizes {
     /** A full partition has at least this many segments, so that disk use follows the backlog closely. */
     private static final int SEGMENTS_IN_LIMIT = 8;
 
-    /** A log that keeps up may hold a whole segment of settled messages, so this many must fit the free space. */
+    /**
+     * A segment is small enough that this many fit into the free space. Even a log without a backlog may hold a whole
+     * segment of settled messages, and many logs share a volume.
+     */
     private static final int SEGMENTS_IN_FREE_SPACE = 32;
 
     private SegmentSizes() {}

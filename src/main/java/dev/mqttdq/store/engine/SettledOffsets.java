@@ -31,7 +31,7 @@ public final class SettledOffsets {
     private long low;
     /** The first offset of each range. The ranges are not adjacent, and above {@link #low}. */
     private final OffsetBitmap starts = new OffsetBitmap();
-    /** The offset after each range. */
+    /** The offset after the last one of each range. */
     private final OffsetBitmap ends = new OffsetBitmap();
 
     public SettledOffsets(long low) {
@@ -61,7 +61,7 @@ public final class SettledOffsets {
         return starts.higher(offset);
     }
 
-    /** How many of {@code [from, to)} are settled. */
+    /** How many offsets in {@code [from, to)} are settled. */
     public long count(long from, long to) {
         long count = 0;
         for (long offset = from; offset < to; ) {

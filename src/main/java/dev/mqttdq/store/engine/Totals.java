@@ -6,14 +6,14 @@ package dev.mqttdq.store.engine;
  * @param messages their number
  * @param bytes the size of their records
  * @param fileBytes bytes of the files
- * @param diskShare bytes of the files, without the share of the settled messages
- * @param inUse segments with unsettled messages
+ * @param diskShare the part of the files' size that is attributed to the unsettled messages
+ * @param inUse the number of segments with unsettled messages
  */
 public record Totals(long messages, long bytes, long fileBytes, long diskShare, int inUse) {
 
     public static final Totals NONE = new Totals(0, 0, 0, 0, 0);
 
-    /** How many of the messages take this much of {@link #diskShare}, if all have the same size. */
+    /** How many of the messages make up this many bytes of {@link #diskShare}, assuming that all have the same size. */
     public long messagesIn(long shareBytes) {
         if (shareBytes <= 0) {
             return 0;
