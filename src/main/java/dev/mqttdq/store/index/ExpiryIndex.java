@@ -6,17 +6,20 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the messages whose Message Expiry Interval has run out, without an entry for each. It keeps the earliest
- * deadline of each range of 256 offsets. The caller reads a range when it is due, and adds its remaining messages
- * again, in ranges of 16 and then of 1. A message is therefore read at most three times, while there are fewer than
- * {@link #MAX_SPLIT_RANGES}. Not thread-safe; owned by the partition's thread.
+ * Finds the messages whose Message Expiry Interval has run out, without keeping an entry for each message. It keeps the
+ * earliest deadline of each range of 256 offsets. The caller reads a range when it is due, and adds its remaining
+ * messages again, in ranges of 16 and then of 1. A message is therefore read at most three times, while there are fewer
+ * than {@link #MAX_SPLIT_RANGES}. Not thread-safe; owned by the partition's thread.
  */
 public final class ExpiryIndex {
 
     private static final int RANGE_OFFSETS = 256;
     private static final int SPLIT_FACTOR = 16;
 
-    /** With this many ranges, which take about 2 MB, a range keeps its size and is read more often. */
+    /**
+     * Once there are this many ranges, which take about 2 MB, a due range is no longer split. It keeps its size, and
+     * its messages are read more often.
+     */
     private static final int MAX_SPLIT_RANGES = 50_000;
 
     private final SettledOffsets settled;
@@ -40,7 +43,10 @@ public final class ExpiryIndex {
         this.settled = settled;
     }
 
-    /** Adds messages whose deadlines are unknown. They are due at once, a range at a time. */
+    /**
+     * Adds messages whose deadlines are unknown. They are due at once, so that the caller reads them, one range at a
+     * time.
+     */
     public void addUnread(long from, long to) {
         long first = settled.next(from);
         if (first < to) {
@@ -69,7 +75,10 @@ public final class ExpiryIndex {
         }
     }
 
-    /** Makes the next message start a new range. Call it after a due range, so that ranges do not overlap. */
+    /**
+     * Makes the next message start a new range. Call it after adding the remaining messages of a due range, so that
+     * ranges do not overlap.
+     */
     public void endRange() {
         if (growing != null) {
             ranges.add(growing);
@@ -81,7 +90,7 @@ public final class ExpiryIndex {
         }
     }
 
-    /** {@link Long#MAX_VALUE} if no message expires. */
+    /** The earliest deadline; {@link Long#MAX_VALUE} if no message expires. */
     public long nextDeadlineMillis() {
         long next = ranges.isEmpty() ? Long.MAX_VALUE : ranges.element().deadlineMillis();
         return growing == null ? next : Math.min(next, growing.deadlineMillis());

@@ -20,8 +20,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of each group, in the order of delivery. A group is <em>ready</em> if it has a message, and none that is
- * dispatched. Ready groups take turns. Not thread-safe; owned by the partition's thread.
+ * The messages of each group, in the order of delivery. A <em>group</em> is the messages whose topics share their first
+ * levels. It is <em>ready</em> if it has a message that is due, and none that is dispatched. Ready groups take turns.
+ * Not thread-safe; owned by the partition's thread.
  */
 public final class GroupIndex {
 
@@ -43,7 +44,8 @@ public final class GroupIndex {
     private final TreeSet<Delay> delays =
             new TreeSet<>(Comparator.comparingLong(Delay::dueMillis).thenComparingLong(Delay::offset));
 
-    // A group that no longer qualifies for one of these is removed when it comes first.
+    // These three collections are cleaned lazily: a group that no longer belongs in one is removed only when it reaches
+    // the front.
     private final Deque<Group> ready = new ArrayDeque<>();
     private final Set<Group> readyAndRequested = new LinkedHashSet<>();
     private final Set<Group> overLimit = new LinkedHashSet<>();
@@ -53,16 +55,20 @@ public final class GroupIndex {
 
     private record Delay(long dueMillis, long offset) {}
 
-    /** @param firstOffset {@link #NONE} if all its messages are delayed */
+    /**
+     * The backlog of one group.
+     *
+     * @param firstOffset the offset of the group's next message; {@link #NONE} if all its messages are delayed
+     */
     public record Summary(String name, int messages, long firstOffset) {}
 
     private static final class Group {
         final String name;
 
-        /** May still contain removed messages. */
+        /** The offsets in the order of delivery. They may still include those of removed messages. */
         final OffsetQueue offsets = new OffsetQueue();
 
-        /** Includes dispatched messages, but not delayed ones. */
+        /** The number of messages, including dispatched ones but not delayed ones. */
         int messages;
 
         int delayed;
@@ -92,24 +98,31 @@ public final class GroupIndex {
         return messageCount;
     }
 
-    /** An empty index always has room, so that delivery never stops for lack of memory. */
+    /**
+     * Whether the budget has room for another message. An empty index always has room, so that delivery never stops for
+     * lack of memory.
+     */
     public boolean hasRoom() {
         return byName.isEmpty() || budget.hasRoom(GROUP_BYTES + MESSAGE_BYTES);
     }
 
-    /** Whether it is large enough to take memory from other indexes. */
+    /**
+     * Whether this index uses more than the small reserve that each index is granted, and so takes memory from the
+     * others.
+     */
     public boolean exceedsReserve() {
         return budget.exceedsReserve();
     }
 
-    /** Whether it holds memory that other indexes may soon need. */
+    /** Whether this index exceeds its reserve while the shared budget is running low. */
     public boolean crowdsOthers() {
         return budget.exceedsReserve() && budget.isScarce();
     }
 
     /** Adds a message, whose offset must be the highest so far. It joins the end of its group when it is due. */
     public void add(long offset, String name, long arrivedAtMillis, long dueMillis) {
-        // Gives the same order when the index is rebuilt later.
+        // First release the delayed messages that were due when this one arrived. The order is then the same when the
+        // index is rebuilt from the log.
         endDelays(arrivedAtMillis);
         Group group = byName.get(name);
         if (group == null) {
@@ -162,7 +175,10 @@ public final class GroupIndex {
         return true;
     }
 
-    /** Removes a message. If it is dispatched, its group still waits for {@link #returned}. */
+    /**
+     * Removes a message. If the message is dispatched, its group does not become ready until {@link #returned} is
+     * called.
+     */
     public void remove(long offset) {
         Group group = byOffset.remove(offset);
         if (group == null) {
@@ -181,14 +197,17 @@ public final class GroupIndex {
         Group group = Objects.requireNonNull(byOffset.get(offset));
         dispatched.put(offset, group);
         group.dispatched++;
-        // It has had its turn.
+        // The group has had its turn, so take it out of the queues of ready groups.
         readyAndRequested.remove(group);
         if (group.equals(ready.peek())) {
             ready.remove().inReadyQueue = false;
         }
     }
 
-    /** The reader no longer has this message. Unless it was removed, it stays the first of its group. */
+    /**
+     * Records that a dispatched message is no longer with the reader. Unless it was removed, it stays the first of its
+     * group.
+     */
     public void returned(long offset) {
         Group group = dispatched.remove(offset);
         if (group != null) {
@@ -227,7 +246,8 @@ public final class GroupIndex {
         readyAndRequested.remove(group);
         overLimit.remove(group);
         budget.release(group.heapBytes());
-        // Only consumers of all groups empty this queue, and there may be none.
+        // Clean up the queue of ready groups if it has many stale entries. Only consumers of the whole queue take
+        // groups from it, and there may be none.
         if (ready.size() > byName.size() + byName.size() / 4 + 16) {
             ready.forEach(other -> other.inReadyQueue = other.isReady());
             ready.removeIf(other -> !other.inReadyQueue);
@@ -261,12 +281,15 @@ public final class GroupIndex {
         return group == null ? NONE : first(group, false);
     }
 
-    /** A message in flight never pushes out the newest one. */
+    /**
+     * Whether the group must drop a message. It never drops its last undispatched one, so a message in flight cannot
+     * push out the newest message.
+     */
     private boolean isOverLimit(Group group) {
         return group.messages > maxMessages && group.messages - group.dispatched > 1;
     }
 
-    /** Removes the groups before it. */
+    /** Returns the first group that passes the test, and removes the groups before it from the set. */
     private static @Nullable Group firstMatching(Set<Group> groups, Predicate<Group> test) {
         for (Iterator<Group> candidates = groups.iterator(); candidates.hasNext(); ) {
             Group group = candidates.next();
@@ -293,7 +316,7 @@ public final class GroupIndex {
         return NONE;
     }
 
-    /** Any order but that of the names takes one pass over all groups. */
+    /** Lists the groups that match a query. Sorting by anything but the name takes one pass over all groups. */
     public List<Summary> list(GroupQuery query) {
         Comparator<Summary> byRank = switch (query.order()) {
             case NAME -> Comparator.comparing(Summary::name);
@@ -315,13 +338,16 @@ public final class GroupIndex {
         return List.copyOf(found);
     }
 
-    /** The lowest offsets of a group from one on, in ascending order. Includes delayed and dispatched messages. */
+    /**
+     * The lowest offsets of a group that are at least {@code from}, in ascending order. They include delayed and
+     * dispatched messages.
+     */
     public List<Long> offsetsOf(String name, long from, int limit) {
         Group group = byName.get(name);
         if (group == null) {
             return List.of();
         }
-        // The order of delivery differs from that of the offsets once a delay has ended.
+        // Sort the offsets, because a message whose delay has ended is queued behind messages with higher offsets.
         LongStream candidates = IntStream.range(0, group.offsets.size()).mapToLong(group.offsets::get);
         if (group.delayed > 0) {
             candidates = LongStream.concat(candidates, delayed.keySet().stream().mapToLong(Long::longValue));
@@ -343,7 +369,7 @@ public final class GroupIndex {
         }
     }
 
-    /** Null if the message is not in the index. */
+    /** The name of a message's group; null if the message is not in the index. */
     public @Nullable String groupOf(long offset) {
         Group group = byOffset.get(offset);
         return group == null ? null : group.name;

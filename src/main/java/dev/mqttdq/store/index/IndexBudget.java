@@ -3,15 +3,15 @@ package dev.mqttdq.store.index;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The heap that the key and group indexes of a process share. A small index may overdraw it, so that one large index
- * does not stop all others. Thread-safe.
+ * The heap that the key and group indexes of a process share. Each index has a small <i>reserve</i>, up to which it may
+ * grow even if the budget is used up, so that one large index does not stop all others. Thread-safe.
  */
 public final class IndexBudget {
 
     /** Each partition's reserve is this fraction of the budget. */
     private static final int RESERVE_DIVISOR = 512;
 
-    /** Bounds the overdraft. */
+    /** The budget may be exceeded by at most this many full reserves. */
     private static final int FULL_RESERVES = 128;
 
     private final AtomicLong freeBytes;
@@ -24,12 +24,15 @@ public final class IndexBudget {
         headroomBytes = bytes / 4;
     }
 
-    /** The part of one index. Not thread-safe. */
+    /** One index's use of the budget. Not thread-safe. */
     final class Account {
 
         private long usedBytes;
 
-        /** Indexes that grow at the same moment can exceed the budget by one entry each. */
+        /**
+         * Whether the index may grow by this much. Nothing is reserved, so indexes that grow at the same moment can
+         * exceed the budget by one entry each.
+         */
         boolean hasRoom(long bytes) {
             long overdraft = usedBytes + bytes <= reserveBytes ? FULL_RESERVES * reserveBytes : 0;
             return bytes <= freeBytes.get() + overdraft;

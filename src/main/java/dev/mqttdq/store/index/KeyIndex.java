@@ -11,12 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest message of each key. Each takes about 100 bytes whatever its length, because only half of its SHA-256 is
- * kept. That is enough to rule out collisions.
+ * Finds the newest message of each key, so that older ones can be replaced. Each key takes about 100 bytes whatever its
+ * length, because only half of its SHA-256 is kept. That is enough to rule out collisions.
  *
  * <p>Beyond the {@link IndexBudget}, new keys are not indexed. Their messages are all kept and first delivered in
- * order. They are never superseded, so one that is rejected can be redelivered after a newer value. Not thread-safe;
- * owned by the partition's thread.
+ * order. They are never replaced, so one that a consumer rejects can be redelivered after a newer value. Not
+ * thread-safe; owned by the partition's thread.
  */
 public final class KeyIndex {
 
@@ -29,7 +29,7 @@ public final class KeyIndex {
     private final MessageDigest digest;
     private final IndexBudget.Account budget;
 
-    /** The last message whose key did not fit; -1 if there is none. */
+    /** The offset of the last message whose key did not fit into the index; -1 if there is none. */
     private long lastUnindexed = -1;
 
     private long settledSinceCleanup;
@@ -50,8 +50,9 @@ public final class KeyIndex {
     }
 
     /**
-     * Adds the last appended message, and returns the outdated one of its key: the earlier one, or a resent message
-     * itself.
+     * Adds the last appended message, and returns the message of its key that is now outdated; null if there is none.
+     * That is usually the earlier message. It is the added one if that is a resent dead letter, and so older than the
+     * queued value.
      */
     public @Nullable Newest put(KeyHash hash, Newest message, SettledOffsets settled) {
 
@@ -86,7 +87,12 @@ public final class KeyIndex {
         return new KeyHash(hash.getLong(), hash.getLong());
     }
 
-    /** Removes settled messages once they make up half of the index, so that the amortized cost is constant. */
+    /**
+     * Called for each settlement. Removes the keys of settled messages once they make up half of the index, so that the
+     * amortized cost is constant.
+     *
+     * @param left the number of unsettled messages
+     */
     public void forget(SettledOffsets settled, long left) {
         settledSinceCleanup++;
         if (newest.size() > FEW + 2 * left) {
@@ -101,7 +107,7 @@ public final class KeyIndex {
         settledSinceCleanup = 0;
     }
 
-    /** Returns its keys to the budget. */
+    /** Removes all keys, and returns their memory to the budget. */
     public void clear() {
         budget.releaseAll();
         newest.clear();

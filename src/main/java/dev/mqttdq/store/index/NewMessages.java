@@ -19,14 +19,20 @@ public final class NewMessages {
     /** A message counts as new for at least this long, and at most twice as long. It then waits with the backlog. */
     private static final long NEW_MILLIS = 5_000;
 
-    /** Each message that stays behind leaves a gap between the settled offsets, and gaps take memory. */
+    /**
+     * No further message counts as new once the settled offsets have this many gaps. Sending messages ahead of older
+     * ones creates such gaps, and each takes memory.
+     */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps() / 2;
 
     private final SettledOffsets settled;
     private final InstantSource clock;
     private final OffsetBitmap offsets = new OffsetBitmap();
 
-    /** The first offset of the current period. The messages before it are forgotten when the next period begins. */
+    /**
+     * The first offset of the current period of {@link #NEW_MILLIS}. The messages before it stop counting as new when
+     * the next period begins.
+     */
     private long periodOffset;
 
     private long periodBeganMillis;

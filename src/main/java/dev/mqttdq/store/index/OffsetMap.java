@@ -15,7 +15,7 @@ final class OffsetMap<V> {
 
     private static final int PAGE_ENTRIES = 1_024;
 
-    /** By the first offset that each has held. */
+    /** The pages, by the first offset that was added to each. */
     private final TreeMap<Long, Page> pages = new TreeMap<>();
 
     private final class Page {

@@ -25,13 +25,16 @@ final class OffsetQueue {
         offsets[end++] = offset;
     }
 
-    /** Takes time in proportion to the index. */
+    /** Removes the offset at this index. This takes time in proportion to the index, so it is fast near the front. */
     void remove(int index) {
         System.arraycopy(offsets, start, offsets, start + 1, index);
         start++;
     }
 
-    /** Removes the other offsets and frees their memory, if that is worth a pass. */
+    /**
+     * Removes the offsets that are no longer live and frees their memory, but only if the array is over twice as large
+     * as needed.
+     */
     void shrinkTo(int liveCount, LongPredicate isLive) {
         if (offsets.length <= 2 * liveCount + 8) {
             return;
