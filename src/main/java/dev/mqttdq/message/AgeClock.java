@@ -4,15 +4,22 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * A clock that stamps messages, and may learn later that some of its stamps were wrong. Stored stamps never change,
- * because they also identify messages. Correct a stamp once, where an age is computed from it.
+ * A clock that gives each message a <i>stamp</i>, its arrival time, and may learn later that some stamps were wrong
+ * because the system clock was. Stored stamps never change, because they also identify messages. Correct a stamp
+ * exactly once, at the place where an age is computed from it.
  */
 public interface AgeClock extends InstantSource {
 
-    /** The time from which the stamp's age is proven. No observed step of the system clock makes it earlier. */
+    /**
+     * The time from which a message's <i>proven age</i> counts, which is the age that it certainly has. No observed
+     * step of the system clock makes this time earlier.
+     */
     long corrected(long stamp);
 
-    /** The time of the stamp if the system clock was right when its run ended. Never after {@link #corrected}. */
+    /**
+     * The time from which a message's <i>presumed age</i> counts. It assumes that the system clock was right at the end
+     * of the run of the service that made the stamp. It is never after {@link #corrected}.
+     */
     long presumed(long stamp);
 
     /**
@@ -21,13 +28,16 @@ public interface AgeClock extends InstantSource {
      */
     long originalTime(long stamp);
 
-    /** Whether the system clock is before the build date or a time that it has had, and has not been set since. */
+    /**
+     * Whether the system clock seems to be behind: it is before the build date or before a time that it showed earlier,
+     * and has not been set since.
+     */
     boolean isBehind();
 
     /** The time between the last write of the previous run and the start of this one; zero for the first run. */
     Duration downtime();
 
-    /** Any other clock has no corrections. */
+    /** Corrects a stamp if the clock is an {@code AgeClock}, and returns it unchanged for any other clock. */
     static long corrected(InstantSource clock, long stamp) {
         return clock instanceof AgeClock correcting ? correcting.corrected(stamp) : stamp;
     }

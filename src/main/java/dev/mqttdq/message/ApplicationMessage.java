@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One application message as the local broker delivered it.
+ * One application message as its source delivered it.
  *
  * @param topic the topic name it was published to, never a filter
  * @param payload may be empty; not copied: callers must not modify it
@@ -108,7 +108,10 @@ public record ApplicationMessage(
         return withProperties(properties.withUserProperties(all));
     }
 
-    /** The time in an earlier bridge's {@link #ARRIVED_AT}. Any publisher can set it, so it may be no time at all. */
+    /**
+     * The time at which the message first reached a bridge, from its {@link #ARRIVED_AT} property. Returns
+     * {@code otherwise} if that is missing or invalid, which is possible because any publisher can set it.
+     */
     public long firstArrivalMillis(long otherwise) {
         for (UserProperty property : properties.userProperties()) {
             if (property.key().equals(ARRIVED_AT)) {
@@ -131,8 +134,9 @@ public record ApplicationMessage(
     }
 
     /**
-     * The message with its proven age. Message Expiry protects against stale commands, so the interval is shortened by
-     * the age that only a clock step suggests.
+     * The message with its arrival time corrected to its {@linkplain AgeClock#corrected proven age}. If a step of the
+     * system clock suggests that it is older still, its Message Expiry Interval is shortened by that difference. Expiry
+     * protects against stale commands, so it errs towards the greater age.
      */
     public ApplicationMessage correctedBy(InstantSource clock) {
         ApplicationMessage proven = withProvenAge(clock);
@@ -148,15 +152,15 @@ public record ApplicationMessage(
         return new ApplicationMessage(topic, payload, qos, retain, proven.arrivedAtMillis, shortened);
     }
 
-    /** Like {@link #correctedBy}, but no clock step counts towards its expiry either. */
+    /** Like {@link #correctedBy}, but leaves the Message Expiry Interval unchanged. */
     public ApplicationMessage withProvenAge(InstantSource clock) {
         long corrected = AgeClock.corrected(clock, arrivedAtMillis);
         return corrected == arrivedAtMillis ? this : withArrival(corrected);
     }
 
     /**
-     * Whether this message, as it is stored, has expired only because the system clock stepped. It may be fresh, so it
-     * must become a dead letter.
+     * Whether this message, as it is stored, has expired only because the system clock stepped. It may really be fresh,
+     * so it must become a dead letter instead of being dropped.
      */
     public boolean isExpiredByClockStep(InstantSource clock) {
         long now = clock.millis();
@@ -164,7 +168,7 @@ public record ApplicationMessage(
                 && withProvenAge(clock).unexpired(now).isPresent();
     }
 
-    /** The same message in another clock's time base. */
+    /** A copy with another arrival time, such as that in another clock's time base. */
     public ApplicationMessage withArrival(long millis) {
         return new ApplicationMessage(topic, payload, qos, retain, millis, properties);
     }

@@ -21,16 +21,22 @@ import tools.jackson.core.json.JsonFactory;
  * Adds a message's arrival time to its payload, as a top-level JSON field. The publisher's bytes are copied, and never
  * parsed and printed, which would change their numbers.
  *
- * @param name has no control characters, like {@code wrap}
+ * @param name the name of the time field; neither it nor {@code wrap} has control characters
  * @param wrap the field that holds the original payload; null to add the time to a JSON object instead
  */
 public record ArrivalField(
         String name, Format format, @Nullable String wrap) {
 
-    /** The parser caches thousands of field names, so long ones could fill a small heap. */
+    /**
+     * Limits the length of field names in a payload. The parser caches thousands of names, so long ones could fill a
+     * small heap.
+     */
     private static final int MAX_NAME_LENGTH = 1_000;
 
-    /** Without charset detection, because UTF-8 cannot be spliced into a payload in UTF-16. */
+    /**
+     * Charset detection is off, so that a payload in UTF-16 does not count as JSON: the added UTF-8 bytes would corrupt
+     * it.
+     */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(TokenStreamFactory.Feature.CHARSET_DETECTION)
             .streamReadConstraints(StreamReadConstraints.builder()
@@ -74,22 +80,26 @@ public record ArrivalField(
         OBJECT,
         EMPTY_OBJECT,
         OBJECT_WITH_FIELD,
-        /** Its field is of another JSON type than the format's, so a receiver cannot read it as the time. */
+        /**
+         * The object has the field, but with another JSON type than the format's, so a receiver cannot read it as the
+         * time.
+         */
         OBJECT_WITH_OTHER_TYPE,
         OTHER_JSON,
         NOT_JSON
     }
 
     /**
-     * The payload with the time. It is the same array if the payload is empty, or has the field with the format's type.
+     * Returns the payload with the time added. An empty payload, or one that already has the field with the format's
+     * type, is returned unchanged.
      *
-     * @return null if the payload cannot take the field
+     * @return null if the field cannot be added to this payload
      */
     public byte @Nullable [] addTo(byte[] payload, long epochMillis) {
         if (payload.length == 0) {
             return payload;
         }
-        // Many receivers refuse a byte order mark, and none accepts one inside a document.
+        // Drop a leading byte order mark. Many receivers refuse one, and none accepts one inside a document.
         int start = afterByteOrderMark(payload);
         Shape shape = shapeOf(payload, start);
         if (shape == Shape.OBJECT_WITH_FIELD) {

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * {@value #SITE} names each site that the message passed. With these, bridges in opposite directions recognize messages
  * that they have already forwarded. Requires MQTT 5 end to end.
  *
- * <p>Clients such as Node-RED copy a request's user properties into the reply. Each site is therefore followed by a
- * {@value #DIGEST}, which ties it to one message. MQTT keeps the order of user properties.
+ * <p>Clients such as Node-RED copy a request's user properties into the reply. The reply must not count as already
+ * forwarded, so each site is followed by a {@value #DIGEST}, which ties it to the content of one message. MQTT keeps
+ * the order of user properties.
  */
 public final class Hops {
 
@@ -20,7 +21,7 @@ public final class Hops {
     /** The user property's key; its value is the name of a site. */
     public static final String SITE = "mqtt-dq-site";
 
-    /** The user property's key; its value is the {@link SiteTag} of the site before it. */
+    /** The user property's key; its value is the {@link SiteTag} of the site in the preceding property. */
     public static final String DIGEST = "mqtt-dq-digest";
 
     private Hops() {}
@@ -42,7 +43,10 @@ public final class Hops {
         return tag == null || tag.content() == SiteTag.contentOf(properties, payload);
     }
 
-    /** Null if the message has not passed the site, or the site has added no tag. */
+    /**
+     * The tag that a site has added to a message; null if the message has not passed that site, or the site added no
+     * tag.
+     */
     public static @Nullable SiteTag tagOf(String site, MessageProperties properties) {
         int index = properties.userProperties().indexOf(new UserProperty(SITE, site));
         return index < 0 ? null : tagAfter(index, properties.userProperties());
@@ -55,9 +59,10 @@ public final class Hops {
     }
 
     /**
-     * A copy with this site and its tag at the end. Sites that were copied from another message are removed.
+     * A copy with this site and its tag at the end. Sites whose tag belongs to other content are removed, because a
+     * client has copied them from another message.
      *
-     * @param topic the one that the message is published to
+     * @param topic the topic that the message is published to
      */
     public static MessageProperties through(
             String site, SiteTag.@Nullable Run run, String topic, MessageProperties properties, byte[] payload) {
@@ -82,8 +87,8 @@ public final class Hops {
     }
 
     /**
-     * A copy with another Response Topic. The tags of earlier sites cover that topic, so they are renewed. Otherwise
-     * those sites would not recognize the message if it came back, and it could loop.
+     * A copy with another Response Topic. The checksum in the tags of earlier sites includes that topic, so those tags
+     * are computed again. Otherwise those sites would not recognize the message if it came back, and it could loop.
      */
     public static MessageProperties withResponseTopic(String topic, MessageProperties properties, byte[] payload) {
         MessageProperties changed = properties.withResponseTopic(topic);

@@ -2,7 +2,7 @@ package dev.mqttdq.message;
 
 import java.util.List;
 
-/** A message's group is the first levels of its topic. */
+/** Derives the <i>group</i> of a message in a queue, which is the first levels of its topic. */
 public final class MessageGroups {
 
     private MessageGroups() {}

@@ -5,8 +5,9 @@ import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A point in time of one process, by both of its clocks. The monotonic clock stops while the machine is suspended, and
- * the system clock can be set back. So an age is the larger of their two differences, and never too small.
+ * A point in time of one process, by both the monotonic clock and the system clock. The monotonic clock stops while the
+ * machine is suspended, and the system clock can be set back. So an age is the larger of their two differences, and
+ * never too small.
  *
  * @param run identifies the process, because no clock proves how long a service was stopped
  */
@@ -24,7 +25,7 @@ public record Moment(int run, long monotonicMillis, long systemMillis) {
         return Duration.ofMillis(Math.max(0, period.minus(ageAt(now)).toMillis()));
     }
 
-    /** Both must be of the same process. */
+    /** The time from this moment until {@code now}. Both moments must come from the same process. */
     public Duration ageAt(Moment now) {
         return Duration.ofMillis(Math.max(now.monotonicMillis - monotonicMillis, now.systemMillis - systemMillis));
     }

@@ -26,7 +26,7 @@ public final class NearestName {
                         <= Math.max(sought.length(), uniform(name).length()));
     }
 
-    /** Whether the names differ only by a slip of the finger: one letter, or two in a long name. */
+    /** Whether the names differ only by a typing error: one letter, or two in a long name. */
     public static boolean isTypo(String unknown, String known) {
         return distance(uniform(unknown), uniform(known)) <= (known.length() > 5 ? 2 : 1);
     }

@@ -22,7 +22,10 @@ public final class OrderKey {
         return partitions == 1;
     }
 
-    /** The topic, or its edge node. The result selects the stored partition, so it is the same in every release. */
+    /**
+     * The order key of a topic: the topic itself or, for Sparkplug, the part that names its edge node. The key selects
+     * the stored partition, so it must stay the same in every release.
+     */
     public static String of(String topic) {
         int start = topic.indexOf(SPARKPLUG);
         if (start < 0 || (start > 0 && topic.charAt(start - 1) != '/')) {
@@ -53,8 +56,9 @@ public final class OrderKey {
     }
 
     /**
-     * Whether {@code live_first} may send the message before older ones of its key. An older retained message would
-     * overwrite its value at the remote, and a Sparkplug host would see a gap in the sequence.
+     * Whether {@code live_first} may send the message before older ones of its key. A retained message may not, because
+     * an older one would then overwrite it at the remote. Nor may a Sparkplug message, because the host application
+     * would see a gap in the sequence.
      */
     public static boolean mayOvertake(ApplicationMessage message) {
         return !message.retain() && !isSparkplug(message.topic());

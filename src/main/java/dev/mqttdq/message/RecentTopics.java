@@ -1,6 +1,6 @@
 package dev.mqttdq.message;
 
-/** A number for each of the most recently written topics, in bounded memory. Not thread-safe. */
+/** Maps each of the most recently written topics to a {@code long} value, in bounded memory. Not thread-safe. */
 public final class RecentTopics {
 
     /** What {@link #get} returns for an unknown topic; it cannot be stored. */
@@ -35,7 +35,10 @@ public final class RecentTopics {
         previous = new LongTable();
     }
 
-    /** FNV-1a; {@link String#hashCode} collides too often among similar topics. */
+    /**
+     * The 64-bit FNV-1a hash, which stands for the topic in the tables. {@link String#hashCode} collides too often
+     * among similar topics.
+     */
     private static long hash(String topic) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < topic.length(); i++) {
@@ -47,7 +50,7 @@ public final class RecentTopics {
     /** A hash table of {@code long} values, at 21 to 43 bytes per entry. Entries are never removed. */
     private static final class LongTable {
 
-        /** Key and value in turn. */
+        /** Each key is at an even index, and is followed by its value. */
         private long[] slots = new long[2 * 16];
 
         private int size;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param content the CRC-32C of the payload and the Response Topic, which no broker may change
  * @param topic the CRC-32C of the topic that the message was published to
- * @param run null if several instances share the site
+ * @param run the process that forwarded the message; null if several instances share the site
  */
 public record SiteTag(int content, int topic, @Nullable Run run) {
 

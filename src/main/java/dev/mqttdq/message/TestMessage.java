@@ -13,7 +13,7 @@ public final class TestMessage {
     /** Starts the payload of every test message. */
     public static final String PREFIX = "test of mqtt-dq ";
 
-    /** No test runs for longer, so nobody waits for an older message. */
+    /** The maximum duration of a test. Nobody waits for a test message that is older. */
     public static final Duration LIFETIME = Duration.ofMinutes(1);
 
     private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.UTF_8);
@@ -24,7 +24,10 @@ public final class TestMessage {
     private final CompletableFuture<Duration> stored = new CompletableFuture<>();
     private final CompletableFuture<Duration> taken = new CompletableFuture<>();
 
-    /** Whether the payload is that of any test, also of another instance. A person can type the prefix alone. */
+    /**
+     * Whether the payload is that of any test, including one of another instance. The UUID is checked too, because a
+     * person may publish a message that merely starts with the prefix.
+     */
     public static boolean isAny(byte[] payload) {
         int length = PREFIX_BYTES.length;
         return payload.length >= length + UUID_LENGTH

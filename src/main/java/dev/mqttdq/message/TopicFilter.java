@@ -78,7 +78,10 @@ public record TopicFilter(String value) {
         return Optional.of(value).filter(TopicFilter::isBrokerQueue);
     }
 
-    /** Whether a broker without queues delivers the topic. EMQX then treats {@code $queue/} as a share group. */
+    /**
+     * Whether a broker that has no queues delivers the topic for this filter. EMQX without queues treats the prefix
+     * {@code $queue/} as a shared subscription to the rest of the filter.
+     */
     public boolean deliversWithoutQueues(String topic) {
         return matches(topic)
                 || (value.startsWith(QUEUE) && taken(value.substring(QUEUE.length()), topic) == topic.length());
@@ -89,7 +92,10 @@ public record TopicFilter(String value) {
         return matches(topic) || (value.charAt(0) == '$' && delivered().matches(topic));
     }
 
-    /** The topics that a subscription delivers. A broker removes prefixes such as {@code $queue/<name>/}. */
+    /**
+     * The filter for the topics that a subscription to this one delivers. They can differ, because a broker removes
+     * prefixes such as {@code $queue/<name>/}.
+     */
     public TopicFilter delivered() {
 
         Matcher prefix = BROKER_PREFIX.matcher(value);

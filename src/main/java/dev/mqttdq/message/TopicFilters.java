@@ -12,7 +12,10 @@ import java.util.stream.Stream;
  */
 public record TopicFilters(List<TopicFilter> all) {
 
-    /** The most that a setting may have. Filters are compared in pairs, and each message with all of them. */
+    /**
+     * The maximum number of filters in one setting. It is limited because filters are compared in pairs, and each
+     * message is compared with all of them.
+     */
     public static final int MAX_CONFIGURED = 1_000;
 
     public static final TopicFilters NONE = new TopicFilters(List.of());
@@ -45,7 +48,7 @@ public record TopicFilters(List<TopicFilter> all) {
                         .anyMatch(filter -> filter.startsWith("$") && !filter.startsWith("$SYS"));
     }
 
-    /** Whether a filter matches once its dots are slashes. */
+    /** Whether a filter with dots matches the topic once its dots are replaced by slashes, as RabbitMQ does. */
     public boolean matchesWithoutDots(String topic) {
         return all.stream()
                 .map(TopicFilter::value)

@@ -3,8 +3,9 @@ package dev.mqttdq.message;
 import java.util.List;
 
 /**
- * The topics that an edit has moved from one bridge to others at the same source. The bridge stays subscribed until the
- * others are, and stores what its session holds for them. That gives duplicates instead of a gap. Thread-safe.
+ * The topics that a configuration change has moved from one bridge to other bridges at the same source. The old bridge
+ * stays subscribed until the others have subscribed, and still stores the messages on those topics that its session
+ * holds. The move then causes duplicates instead of a gap. Thread-safe.
  */
 public interface TopicMove {
 
@@ -17,7 +18,10 @@ public interface TopicMove {
         OTHER_REMOTE
     }
 
-    /** If the topics of an earlier filter have several destinations, another remote counts. */
+    /**
+     * Where the topics of a filter that the bridge had before are sent now. If they have several destinations,
+     * {@code OTHER_REMOTE} takes precedence.
+     */
     default Destination destinationOf(TopicFilter earlier) {
         return Destination.NONE;
     }
@@ -36,7 +40,10 @@ public interface TopicMove {
         return List.of();
     }
 
-    /** Whether it was made while the service was running, so that no downtime has left a backlog at the source. */
+    /**
+     * Whether the move was made by a reload while the service was running, so that no downtime has left a backlog at
+     * the source.
+     */
     default boolean isFromReload() {
         return false;
     }
@@ -45,6 +52,9 @@ public interface TopicMove {
         return true;
     }
 
-    /** The session has caught up with the other bridges' subscriptions, so {@code exclude_topic} applies again. */
+    /**
+     * Ends the move, once the bridge has received all that its session held from before the other bridges subscribed.
+     * From then on, {@code exclude_topic} applies again.
+     */
     default void finish() {}
 }
