@@ -3,12 +3,15 @@ package dev.mqttdq.key;
 import java.util.Map;
 import java.util.Optional;
 
-/** Advice for the functions and variables that only EMQX has. The nearest name would mean something else. */
+/**
+ * Advice for the functions and variables of key expressions that EMQX supports and this service does not. For these,
+ * suggesting the most similar known name would mislead, because it means something else.
+ */
 final class EmqxNames {
 
     private static final String NO_EQUIVALENT = "there is no equivalent";
 
-    /** By a pattern of names. No two patterns overlap. */
+    /** The advice, by a regular expression for the names to which it applies. No name matches two of them. */
     private static final Map<String, String> ADVICE = Map.ofEntries(
             Map.entry("any_to_str(ing)?|str", "omit it, because every value is a string"),
             Map.entry("[lr]trim", "use trim, or regex_extract for one side"),

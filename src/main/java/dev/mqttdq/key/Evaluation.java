@@ -11,7 +11,10 @@ import java.util.List;
  */
 record Evaluation(ApplicationMessage message, Publisher publisher, String messageId) {
 
-    /** Maximum length of an intermediate string, in characters, so that no expression multiplies a large payload. */
+    /**
+     * Maximum length of an intermediate string, in characters. Without it, an expression could build a string many
+     * times the size of a large payload.
+     */
     static final int MAX_LENGTH = 16 * 1024 * 1024;
 
     String payload() {

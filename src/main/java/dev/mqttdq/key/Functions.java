@@ -51,7 +51,7 @@ final class Functions {
             "sha384", "SHA-384",
             "sha512", "SHA-512"));
 
-    /** The maximum number of levels in a topic. */
+    /** The maximum number of parts into which a string may be split. It is the most levels that a topic can have. */
     private static final int MAX_PARTS = 65_536;
 
     private Functions() {}
@@ -134,7 +134,10 @@ final class Functions {
         return text.offsetByCodePoints(from, Math.min(characters, left));
     }
 
-    /** Avoids {@link String#replace}, whose result is unbounded. */
+    /**
+     * Replaces all occurrences of a string. It does not use {@link String#replace}, because the length of the result
+     * must be checked while it grows.
+     */
     private static Node.Text replace(List<Argument> arguments) {
         Node.Text text = arguments.get(0).text();
         Node.Text sought = arguments.get(1).notEmpty();
@@ -173,7 +176,10 @@ final class Functions {
         };
     }
 
-    /** Empty parts are kept, so that the position of a part does not depend on those before it. */
+    /**
+     * Splits a string at each occurrence of the separator. Empty parts are kept, so that the position of a part does
+     * not depend on whether those before it are empty.
+     */
     private static Node.Texts split(Node.Text text, Node.Text separator) {
         return evaluation -> {
             String whole = text.text(evaluation);
@@ -195,7 +201,7 @@ final class Functions {
     /** Splits at each of the separator's characters, and omits empty parts. */
     private static Node.Texts tokens(List<Argument> arguments) {
         Node.Text text = arguments.get(0).text();
-        // A literal is short, which keeps the time linear in the text.
+        // The separators must be a literal. That keeps them short, so the time stays linear in the length of the text.
         String separators = arguments.get(1).literal("the separator");
         boolean atLineEnds = arguments.size() == 3;
         if (atLineEnds && !arguments.get(2).literal("the option").equals("nocrlf")) {

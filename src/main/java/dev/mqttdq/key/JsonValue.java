@@ -52,9 +52,10 @@ final class JsonValue {
 
     private static List<String> path(Argument argument) {
         String written = argument.literal("the path");
-        // Every name is then preceded by a dot.
+        // Prepend a dot, so that every name in the path is preceded by one.
         String path = written.startsWith("[") ? written : "." + written;
-        // The text begins after the quote.
+        // The column of the path's first character in the expression, for error messages: after the opening quote, and
+        // corrected for the dot that was added.
         int column = argument.position() + 1 - (path.length() - written.length());
         List<String> steps = new ArrayList<>();
         Matcher step = STEP.matcher(path);

@@ -9,8 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The function {@code regex_extract}: the groups of the first match, or the whole match if the pattern has none. RE2
- * matches in time linear in text and program; both are bounded here.
+ * The function {@code regex_extract}: the groups of the first match, or the whole match if the pattern has none. RE2's
+ * matching time is linear in the length of the text and in the size of the compiled pattern, which it calls the
+ * program. Both are bounded here.
  */
 final class RegexExtract {
 
@@ -27,8 +28,9 @@ final class RegexExtract {
     private static final double MAX_EXPANSION = 100_000;
 
     /**
-     * Matches a counted repetition, and whether it may apply to a group, even across an empty quotation. Only those
-     * multiply.
+     * Matches a counted repetition such as {@code {2,5}}. The first group captures a preceding {@code )}, or a
+     * {@code \E} that may end an empty quotation after one. Such a repetition may apply to a whole group, and only
+     * those multiply when they are nested.
      */
     private static final Pattern COUNT = Pattern.compile("(\\)|\\\\E)?\\{([0-9]+)(?:,([0-9]*))?\\}");
 
@@ -62,7 +64,8 @@ final class RegexExtract {
     }
 
     /**
-     * An upper bound for how often a character of the pattern is repeated in the program. RE2/J itself has no limit.
+     * An upper bound for how often a character of the pattern is repeated in the program. It is checked before
+     * compiling, because RE2/J itself has no limit.
      */
     private static double expansion(String written) {
         double nested = 1;
