@@ -15,7 +15,10 @@ final class CredentialCache {
 
     static final Duration MEMORY = Duration.ofMinutes(30);
 
-    /** A sweep visits all users, so one at each login would make the reconnect of a fleet quadratic. */
+    /**
+     * Expired entries are removed at most this often. A sweep visits all users, so one at each login would take
+     * quadratic time when a whole fleet reconnects.
+     */
     private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(1);
 
     private final LongSupplier nanoTime;
@@ -45,6 +48,7 @@ final class CredentialCache {
      * Whether the password is correct; null on a cache miss.
      *
      * @param stored the configured password; if it has changed, the entry does not count
+     * @param proof the keyed hash of the password that the client sent
      */
     synchronized @Nullable Boolean matches(String username, String stored, String proof) {
         Right right = users.get(username);

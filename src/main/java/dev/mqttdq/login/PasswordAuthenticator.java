@@ -30,8 +30,8 @@ import org.springframework.security.crypto.password.PasswordEncoder;
  * processors, serves addresses round-robin, and skips cancelled checks.
  *
  * <p>Every rejection has the same delay, whatever its reason, which prevents user enumeration. A user that has
- * authenticated from an address can do so again, whatever others try from there. Their attempts are not throttled
- * either while the password is cached, so passwords should be long.
+ * authenticated from an address can do so again, however many wrong passwords others try from there. The price is that,
+ * while the password is cached, guesses from that address are not throttled either, so passwords should be long.
  *
  * <p>Thread-safe and non-blocking.
  */

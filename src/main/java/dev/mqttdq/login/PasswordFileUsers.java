@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The users of a password file that may be rewritten in place. New and changed hashes apply at the next poll, because a
  * partly written hash is never valid. A missing user may just not be written yet, so a removal waits until the file has
- * stopped changing. A file that keeps changing can remove only a few users. An unreadable file counts as empty.
+ * stopped changing. If it never stops, a few missing users are removed after a minute, but a larger number is not. An
+ * unreadable file counts as empty.
  *
  * <p>One thread polls, and any thread may read.
  */
@@ -41,13 +42,19 @@ public final class PasswordFileUsers {
     private static final Duration QUIET_FOR_ONE_USER = Duration.ofSeconds(2);
     private static final Duration QUIET_FOR_SEVERAL_USERS = Duration.ofSeconds(10);
 
-    /** A file that never stops changing must not keep a revoked user. */
+    /** A missing user is removed after this time even if the file keeps changing, so that a revocation takes effect. */
     private static final Duration MAX_REMOVAL_DELAY = Duration.ofMinutes(1);
 
-    /** If a changing file lacks more users than this, every read may have caught it half written. */
+    /**
+     * If a file that keeps changing lacks more users than this, they are not removed, because every read may have
+     * caught it half written.
+     */
     private static final int FEW_USERS = 10;
 
-    /** Bounds the copy of the file to an eighth of the heap. */
+    /**
+     * The file is copied into memory only if it has at most this many bytes for each user that the heap allows. That
+     * bounds the copy to an eighth of the heap.
+     */
     private static final int COPIED_BYTES_PER_USER = 256;
 
     private static final int COPY_STEP_BYTES = 64 << 10;
@@ -66,7 +73,7 @@ public final class PasswordFileUsers {
     private volatile boolean locksOutMany;
     private volatile boolean removalsWait;
 
-    /** The users who still have their hash although the file lacks them. */
+    /** The users who can still log in although the file lacks them, each with the time since which it is missing. */
     private Map<String, Long> missingSinceNanos = Map.of();
 
     private List<String> pendingWarnings = List.of();
@@ -122,7 +129,7 @@ public final class PasswordFileUsers {
                 : warnings;
     }
 
-    /** Returns whether a user may have been removed, or may have another hash. */
+    /** Checks the file for changes. Returns whether a user may have been removed, or may have another hash. */
     public boolean poll() {
         long now = nanoTime.getAsLong();
         boolean reread = readIfChanged(now);
@@ -168,8 +175,9 @@ public final class PasswordFileUsers {
     }
 
     /**
-     * Null after a read during a rewrite, which could join the name of one version with a hash of the other. The bytes
-     * are copied first, because parsing can take longer than the time between two rewrites.
+     * Reads the file. Returns null if it changed during the read, because the result could then combine a name from one
+     * version with a hash from the other. The bytes are copied before they are parsed, because parsing can take longer
+     * than the time between two rewrites.
      */
     private @Nullable PasswordFile readUnlessChanging(Map<String, Object> before) throws IOException {
         int maxUsers = MemoryBudget.OF_PROCESS.passwordFileUsers();
@@ -180,7 +188,8 @@ public final class PasswordFileUsers {
         }
         byte[] copy = new byte[(int) size];
         try (InputStream in = RegularFile.open(file)) {
-            // A single read would leave a direct buffer of the file's size with this thread.
+            // Read in steps. For a single large read, the JDK would allocate a direct buffer of the file's size, and
+            // keep it cached for this thread.
             for (int at = 0; at < copy.length; at += COPY_STEP_BYTES) {
                 int length = Math.min(COPY_STEP_BYTES, copy.length - at);
                 if (in.readNBytes(copy, at, length) < length) {
@@ -193,12 +202,18 @@ public final class PasswordFileUsers {
                 : null;
     }
 
-    /** Follows links, which is how Kubernetes replaces a Secret. */
+    /**
+     * The attributes that show whether the file has changed. Links are followed, because Kubernetes updates a mounted
+     * Secret by changing a link.
+     */
     private Map<String, Object> readAttributes() throws IOException {
         return Files.readAttributes(file, "unix:fileKey,size,lastModifiedTime,ctime");
     }
 
-    /** With timestamps in whole seconds, a second edit of the same size can have the same attributes. */
+    /**
+     * Whether the file may have changed although its attributes have not. If timestamps are in whole seconds, a second
+     * edit of the same size can leave the same attributes.
+     */
     private boolean mayHideChange(long now) {
         return now - changedAtNanos < QUIET_FOR_ONE_USER.toNanos()
                 && attributes.get("ctime") instanceof FileTime time
