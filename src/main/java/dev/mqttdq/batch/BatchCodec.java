@@ -30,14 +30,15 @@ import tools.jackson.databind.json.JsonMapper;
 /** Writes and reads batches: a {@link BatchHeader} and the messages, as gzip-compressed JSON Lines. Thread-safe. */
 public final class BatchCodec {
 
-    /** Every receiver unpacks at least this many bytes of one batch. */
+    /** Every receiver can unpack a batch of at least this size, so a sender may rely on it. */
     public static final long MIN_UNPACKED_BYTES = 4L << 20;
 
-    /** The most user properties of one message. */
+    /** The maximum number of user properties of one message. */
     public static final int MAX_USER_PROPERTIES = 10_000;
 
     /**
-     * In memory, the messages may take this much more than their lines: each is an object, and repeats the batch topic.
+     * How much more memory than the limit for the unpacked text the decoded messages may take. They are larger than
+     * their lines, because each is an object and repeats the batch topic.
      */
     private static final long MEMORY_OVERHEAD = 4L << 20;
 
@@ -46,10 +47,13 @@ public final class BatchCodec {
      */
     private static final long MAX_TOKENS_PER_LINE = 10L * MAX_USER_PROPERTIES;
 
-    /** Twice the longest string of MQTT. */
+    /** The maximum length of a JSON string other than the payload. It is twice the longest string that MQTT allows. */
     private static final int MAX_STRING_LENGTH = 128 << 10;
 
-    /** This size fits a header in which no two positions are adjacent. */
+    /**
+     * The maximum size of the header line. It is enough even if no two positions are adjacent, so that each needs a
+     * range of its own.
+     */
     private static final int MAX_HEADER_BYTES = 512 << 10;
 
     private static final int BUFFER_BYTES = 8 << 10;
@@ -58,7 +62,8 @@ public final class BatchCodec {
     static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxTokenCount(MAX_TOKENS_PER_LINE)
-                            // See requireShortStrings.
+                            // The parser has no limit for strings, because payloads can be large. requireShortStrings
+                            // limits all others.
                             .maxStringLength(Integer.MAX_VALUE)
                             .build())
                     .build())
@@ -92,8 +97,8 @@ public final class BatchCodec {
     }
 
     /**
-     * Unpacks line by line, and stops at the limit for the text or for the messages in memory. It returns nothing
-     * unless the whole batch is valid, including its checksum.
+     * Unpacks a batch line by line. It fails as soon as the unpacked text or the messages in memory exceed their limit.
+     * It returns no message unless the whole batch is valid, including its gzip checksum.
      *
      * @param topicPrefix precedes the topic of each message
      * @param arrivedAtMillis the arrival time that the messages get
@@ -151,7 +156,12 @@ public final class BatchCodec {
         return read(line, BatchHeader.class);
     }
 
-    /** @throws IllegalArgumentException without the parser's message, which would quote the payload */
+    /**
+     * Parses one line of JSON.
+     *
+     * @throws IllegalArgumentException if it is invalid; the text omits the parser's message, which would quote the
+     *     payload
+     */
     static <T> T read(byte[] json, Class<T> type) {
         T value;
         try {
@@ -176,7 +186,8 @@ public final class BatchCodec {
     }
 
     /**
-     * Binding a string takes up to eight times its size. The parser's own limit would also apply to the payload, which
+     * Rejects a line with an overlong string other than the payload, because reading a string into an object takes up
+     * to eight times its size. The parser's own limit cannot be used, because it would also apply to the payload, which
      * is streamed.
      */
     private static void requireShortStrings(byte[] json) {
@@ -217,7 +228,7 @@ public final class BatchCodec {
             this.limit = limit;
         }
 
-        /** Null at the end. */
+        /** The next line; null at the end of the stream. */
         byte @Nullable [] next(InputStream in) throws IOException, Fault {
             number++;
             ByteArrayOutputStream line = new ByteArrayOutputStream(512);

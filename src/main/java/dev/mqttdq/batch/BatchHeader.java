@@ -13,12 +13,14 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first line of a batch.
+ * The first line of a batch. It lists the batch's messages by stream and position. A <i>stream</i> is the sequence of
+ * messages from one partition of the sender, and a <i>position</i> is a message's number in its stream.
  *
  * @param number identifies the batch in a gap report; the sender counts up from 1 at each start
  * @param receipts whether the sender waits for a {@link Receipt}
  * @param multipleReceivers whether the sender has lately had receipts from more than one receiver
- * @param streams the messages follow in this order; empty in a batch that only tests the connection
+ * @param streams one section for each stream, in the order in which their messages follow; empty in a batch that only
+ *     tests the connection
  */
 @JsonPropertyOrder({"mqtt_dq_batch", "number", "receipts", "multiple_receivers", "streams"})
 public record BatchHeader(
@@ -33,7 +35,7 @@ public record BatchHeader(
 
     public static final int VERSION = 1;
 
-    /** The most streams in one batch. Each partition of the sender is one. */
+    /** The maximum number of streams in one batch. */
     public static final int MAX_STREAMS = 32;
 
     public static final int MAX_MESSAGES = 10_000;
@@ -66,7 +68,8 @@ public record BatchHeader(
      * The messages of one stream in a batch.
      *
      * @param after the last position of the stream's previous batch; null if every earlier message is settled
-     * @param positions of the messages, ascending. The sender has dropped the messages in between.
+     * @param positions the positions of the messages, in ascending order. A position that is skipped belongs to a
+     *     message that the sender has dropped.
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     @JsonPropertyOrder({"id", "after", "positions"})
@@ -104,7 +107,7 @@ public record BatchHeader(
                     positions.get(positions.size() - 1).last());
         }
 
-        /** The section of only the first messages; at least one. */
+        /** A section with only this many of the first messages, which must be at least one. */
         public Section first(int messages) {
             PositionSet kept = new PositionSet();
             Arrays.stream(expand(), 0, messages).forEach(kept::add);

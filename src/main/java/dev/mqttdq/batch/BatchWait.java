@@ -17,10 +17,16 @@ public final class BatchWait {
 
     private static final String SENT_EXPIRY = "mqtt-dq-expiry";
 
-    /** A larger reduction is no wait: the broker has lowered the interval to its own maximum. */
+    /**
+     * If the interval has shrunk by this much or more, the batch has not really waited that long: a broker has lowered
+     * the interval to its own maximum.
+     */
     private static final Duration LONGEST_WAIT = Duration.ofDays(365);
 
-    /** The batch itself must not expire, because it may also hold messages without an expiry. */
+    /**
+     * The expiry interval of a batch. It is very long, because the batch may also hold messages without an expiry, and
+     * so must not expire itself.
+     */
     private static final Duration EXPIRY = LONGEST_WAIT.multipliedBy(2);
 
     /** AWS IoT Core keeps no message for longer, and lowers a longer interval to this. */

@@ -18,7 +18,9 @@ public final class InvalidBatchException extends Exception {
         this.unpackedBytes = unpackedBytes;
     }
 
-    /** The header, if a message is at fault. Null if the header is invalid or the data is damaged. */
+    /**
+     * The batch's header, if the fault is in one of its messages. Null if the header is invalid or the data is damaged.
+     */
     public @Nullable BatchHeader header() {
         return header;
     }

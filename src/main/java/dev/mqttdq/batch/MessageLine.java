@@ -34,7 +34,10 @@ record MessageLine(
     private static final String BASE64 = "base64";
     private static final long MAX_EXPIRY = 0xFFFF_FFFFL;
 
-    /** Even if escaping doubles such a text, it stays within the size that every receiver unpacks. */
+    /**
+     * A payload up to this size may be sent as text however much escaping it needs. Even if that doubles it, it stays
+     * within the size that every receiver can unpack.
+     */
     private static final int SMALL_TEXT_BYTES = 1 << 20;
 
     @JsonNaming(SnakeCaseStrategy.class)
@@ -69,8 +72,9 @@ record MessageLine(
     }
 
     /**
-     * Whether it is UTF-8. JSON needs six bytes for a control character, so a payload with those counts as binary too.
-     * So does a large text that escaping makes longer than Base64, for which a receiver has no room.
+     * Whether the payload is written as text instead of Base64. It must be valid UTF-8. A payload with control
+     * characters counts as binary, because JSON needs six bytes for each. So does a large text that escaping would make
+     * longer than Base64, because a receiver has no room for that.
      */
     private static boolean isText(byte[] payload) {
         int escaped = 0;

@@ -43,7 +43,10 @@ record PayloadText(byte[] utf8) {
         }
     }
 
-    /** An {@code OutputStreamWriter} would allocate 8 KB for each message. */
+    /**
+     * Collects characters as UTF-8 bytes. It replaces an {@code OutputStreamWriter}, which would allocate 8 KB for each
+     * message.
+     */
     private static final class Utf8Writer extends Writer {
 
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();

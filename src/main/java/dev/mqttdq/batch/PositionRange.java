@@ -3,7 +3,10 @@ package dev.mqttdq.batch;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 
-/** The positions of a stream from {@code first} to {@code last}, inclusive. In JSON it is an array of the two. */
+/**
+ * The positions from {@code first} to {@code last}, inclusive. A <i>position</i> is a message's number in its stream,
+ * which is one partition of the sender. In JSON the range is an array of the two numbers.
+ */
 @JsonFormat(shape = JsonFormat.Shape.ARRAY)
 @JsonPropertyOrder({"first", "last"})
 public record PositionRange(long first, long last) {

@@ -8,9 +8,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a receiver reports to the senders of one batch topic.
+ * What the receiver of batches reports back to the senders of one batch topic: which messages it has stored, and which
+ * batches it could not use. Messages are identified by their <i>stream</i>, which is one partition of a sender, and
+ * their <i>position</i> in it.
  *
- * @param receiver an ID that the receiver draws at each start; optional in the format, so null if it sends none
+ * @param receiver a random ID that the receiver generates at each start; optional in the format, so null if it sends
+ *     none
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @JsonPropertyOrder({"mqtt_dq_receipt", "receiver", "streams"})
@@ -21,7 +24,7 @@ public record Receipt(
 
     public static final int VERSION = 1;
 
-    /** Keeps a receipt within {@link #MAX_BYTES}. */
+    /** The maximum number of stream reports in one receipt, which keeps it within {@link #MAX_BYTES}. */
     public static final int MAX_ENTRIES = 100;
 
     public static final int MAX_BYTES = 16 << 10;
@@ -41,7 +44,7 @@ public record Receipt(
     }
 
     /**
-     * @param stored positions that are durable at the receiver, or that the sender dropped
+     * @param stored the positions that are durable at the receiver, or that the sender dropped
      * @param gap the number of a batch that was not stored whole, because its predecessor is missing or the queue is
      *     full
      * @param refused a batch that starts with this stream, and that the receiver cannot unpack
@@ -64,8 +67,11 @@ public record Receipt(
     }
 
     /**
+     * A batch that the receiver cannot unpack.
+     *
      * @param batch the number of the batch
-     * @param position of its first message, because numbers repeat after the sender restarts
+     * @param position the position of its first message, which is needed because batch numbers repeat after the sender
+     *     restarts
      */
     @JsonPropertyOrder({"batch", "position", "cause"})
     public record Refusal(long batch, long position, String cause) {
