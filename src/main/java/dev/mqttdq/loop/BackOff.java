@@ -19,7 +19,7 @@ public final class BackOff {
     public static final Duration LONGEST = Duration.ofSeconds(60);
     private static final double JITTER = 0.25;
     private static final int RELAY_RETRIES_PER_SECOND = 20;
-    /** This many doublings reach any maximum, and do not overflow. */
+    /** The delay is doubled at most this often. That is enough to reach any maximum, and cannot overflow. */
     private static final int MAX_DOUBLINGS = 20;
 
     private final Duration first;
@@ -45,14 +45,17 @@ public final class BackOff {
         this.random = random;
     }
 
-    /** The back-off for the local broker, which queues messages as soon as it is back: 1 s to 10 s. */
+    /**
+     * The back-off for reconnecting to the local broker: 1 s to 10 s. It is short, because that broker accepts messages
+     * as soon as it is back.
+     */
     public static BackOff ofLocalBroker(RandomGenerator random) {
         return new BackOff(Duration.ofSeconds(1), Duration.ofSeconds(10), random);
     }
 
     /**
-     * The delay for a local broker that is not listening. It may return without our session, and then each moment is
-     * loss.
+     * The delay before the next attempt to reach a local broker that is not listening: 100 to 250 ms. The broker may
+     * restart without our session, and every message that is published before we subscribe again is then lost.
      */
     public Duration untilLocalBrokerPoll() {
         return Duration.ofMillis(100 + (long) (150 * random.nextDouble()));
@@ -63,12 +66,18 @@ public final class BackOff {
         return new BackOff(STEADY, LONGEST, () -> 0);
     }
 
-    /** The back-off for batches that get no receipt, which a metered link charges again: 1 s to 5 min. */
+    /**
+     * The back-off for resending batches that get no receipt: 1 s to 5 min. It is long, because each resend costs money
+     * on a metered link.
+     */
     public static BackOff ofResend(RandomGenerator random) {
         return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), random);
     }
 
-    /** The back-off for a relay: 1 s to 5 s while few are failing, and up to 60 s so that many do not flood a peer. */
+    /**
+     * The back-off for a relay, which is a consumer's connection to a peer: 1 s to 5 s while few relays are failing,
+     * and up to 60 s if many are, so that they do not flood the peer.
+     */
     public static BackOff ofRelay(IntSupplier failingRelays, RandomGenerator random) {
         Supplier<Duration> longest = () -> {
             long seconds = failingRelays.getAsInt() / RELAY_RETRIES_PER_SECOND;

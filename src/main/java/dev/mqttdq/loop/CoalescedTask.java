@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A task for which any number of requests result in one run. Belongs to its loop. */
+/** A task that runs only once for any number of requests that are made before it runs. Confined to its loop. */
 public final class CoalescedTask {
 
     private final TaskLoop loop;

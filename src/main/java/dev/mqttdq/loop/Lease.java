@@ -4,7 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One period in which this instance owns a bridge or queue. A lost lease never returns. Thread-safe and non-blocking.
+ * One period in which this instance owns a bridge or queue. A lease that is lost never becomes valid again. Thread-safe
+ * and non-blocking.
  */
 public interface Lease {
     /** The lease of something that no other instance can take over. */

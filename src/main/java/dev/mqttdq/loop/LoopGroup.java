@@ -34,7 +34,7 @@ public final class LoopGroup implements AutoCloseable {
         return executor;
     }
 
-    /** Round robin. */
+    /** Returns one of the threads, in round-robin order. */
     public ScheduledExecutorService next() {
         return threads.get(Math.floorMod(next.getAndIncrement(), threads.size()));
     }

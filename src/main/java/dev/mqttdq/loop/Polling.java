@@ -2,12 +2,15 @@ package dev.mqttdq.loop;
 
 import java.time.Duration;
 
-/** The pause between two checks of a thread that may block, such as that of a command. */
+/** The pause between two checks of a condition, for threads that may block, such as that of a command-line command. */
 public final class Polling {
 
     private Polling() {}
 
-    /** An interrupt stays set for the caller, but does not shorten later pauses, which would make its loop spin. */
+    /**
+     * Sleeps for this duration. If the thread is interrupted, the flag stays set for the caller. A flag that is already
+     * set does not shorten the pause, because the caller's loop would then spin.
+     */
     public static void pause(Duration duration) {
         boolean interrupted = Thread.interrupted();
         try {

@@ -27,7 +27,7 @@ public final class RateLimit {
         return interval == 0 ? Duration.ZERO : acquireOne(nowNanos);
     }
 
-    /** Returns a permit that was not used. */
+    /** Gives back a permit that was acquired and not used. */
     public synchronized void release() {
         next -= interval;
     }

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Logs a warning that may occur with every message: at its start, and then as a summary at intervals that grow from
- * five seconds to an hour. After five minutes without a repetition, the fault has ended, and the rest is logged.
- * Thread-safe.
+ * Rate-limits a warning that may occur with every message. It is logged the first time, and then as a summary at
+ * intervals that grow from five seconds to an hour. After five minutes without a repetition, the fault counts as ended,
+ * and any repetitions that are still suppressed are logged. Thread-safe.
  */
 public final class RepeatedWarning {
 
@@ -33,7 +33,7 @@ public final class RepeatedWarning {
     private final Executor later;
     private final LongConsumer ended;
 
-    /** The time from the last line to the next; 0 if no fault lasts. */
+    /** The minimum time from the last line to the next, in nanoseconds; 0 while there is no fault. */
     private long interval;
 
     private long loggedAt;
@@ -91,7 +91,8 @@ public final class RepeatedWarning {
                 pollLater();
             }
         }
-        // Outside the lock, because a line may need its owner's.
+        // Log outside the lock, because the code that writes a line may need the lock of the object that owns this
+        // warning.
         end.run();
         due.run();
     }
@@ -101,7 +102,10 @@ public final class RepeatedWarning {
         return kept == null && isQuiet(nanoTime.getAsLong());
     }
 
-    /** The timer must not keep a discarded owner in memory. */
+    /**
+     * Schedules the next check. The timer holds only a weak reference, so that it does not keep this warning and its
+     * owner in memory once they are discarded.
+     */
     private void pollLater() {
         WeakReference<RepeatedWarning> reference = new WeakReference<>(this);
         later.execute(() -> {

@@ -18,7 +18,8 @@ import org.slf4j.MDC;
  * thread must not block. An exception is logged and does not affect other tasks. An {@link Error} is also kept as the
  * loop's {@link #error}.
  *
- * <p>The senders bound the queue, through their windows, batches and timers.
+ * <p>The task queue has no limit of its own. The code that submits tasks bounds it, through its windows, batches and
+ * timers.
  */
 public final class SerialLoop implements TaskLoop, AutoCloseable {
 
@@ -54,7 +55,7 @@ public final class SerialLoop implements TaskLoop, AutoCloseable {
     /**
      * Runs on a shared thread, which outlives this loop.
      *
-     * @param kind the name of the log field for the owner
+     * @param kind the name of the log field (MDC key) whose value is the owner, such as {@code bridge}
      */
     public SerialLoop(
             ScheduledExecutorService thread,
@@ -82,7 +83,10 @@ public final class SerialLoop implements TaskLoop, AutoCloseable {
         executor.execute(() -> thread = Thread.currentThread());
     }
 
-    /** A further loop on the same thread, for tasks that must end before those of this one. */
+    /**
+     * Creates another loop on the same thread. It can be closed separately, which ends its tasks while those of this
+     * loop continue.
+     */
     public SerialLoop child() {
         return new SerialLoop(this);
     }
@@ -177,7 +181,7 @@ public final class SerialLoop implements TaskLoop, AutoCloseable {
     }
 
     /** Reports the failure of a task, also of one whose exception a future has caught. */
-    @SuppressWarnings("ReferenceEquality") // It passes through each enclosing task.
+    @SuppressWarnings("ReferenceEquality") // An Error is rethrown, so log each instance only once.
     public void failed(Throwable failure) {
         if (failure != error) {
             if (failure instanceof Error fatal) {
@@ -206,7 +210,7 @@ public final class SerialLoop implements TaskLoop, AutoCloseable {
             } catch (RuntimeException e) {
                 failed(e);
             } catch (Error e) {
-                // An executor would keep it in a future that nobody reads.
+                // Log the error before rethrowing it, because the executor would hide it in a future that nobody reads.
                 failed(e);
                 throw e;
             } finally {

@@ -4,12 +4,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long a bridge was disconnected from its source. A resumed session delivers the messages of that time at once, and
- * they look like live traffic. Thread-safe; times are monotonic nanoseconds.
+ * Tracks how long a bridge was disconnected from its source. A resumed session delivers the messages of that time at
+ * once, and without this record they would look like live traffic. Thread-safe; times are monotonic nanoseconds.
  */
 public final class SourceAbsence {
 
-    /** A shorter absence leaves no backlog worth pacing. */
+    /** A shorter absence is ignored, because its backlog is too small to need a limit on its sending rate. */
     private static final long MIN_ABSENCE_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final long MIN_ARRIVAL_NANOS = Duration.ofSeconds(5).toNanos();
@@ -18,7 +18,10 @@ public final class SourceAbsence {
     /** An absence that has ended with a resumed session. */
     public record Resumption(long leftAtNanos, long resumedAtNanos) {
 
-        /** MQTT does not mark the end of a backlog, so it is taken to arrive for a tenth of the absence. */
+        /**
+         * Whether the backlog of this absence may still be arriving. MQTT does not mark the end of a backlog, so it is
+         * assumed to take a tenth of the absence, but between five seconds and a minute.
+         */
         boolean mayBeArriving(long nowNanos) {
             long tenth = (resumedAtNanos - leftAtNanos) / 10;
             return nowNanos - resumedAtNanos < Math.min(MAX_ARRIVAL_NANOS, Math.max(MIN_ARRIVAL_NANOS, tenth));
@@ -30,7 +33,12 @@ public final class SourceAbsence {
     private long leftAtNanos;
     private volatile @Nullable Resumption last;
 
-    /** @param downtime the time before this process in which no message was stored; a rebuilt bridge ignores it */
+    /**
+     * Records that the bridge has started, and is not connected yet.
+     *
+     * @param downtime the time before this process started in which no message was stored; it counts towards the
+     *     absence only at the first start, not when the bridge is rebuilt
+     */
     public synchronized void started(Duration downtime, long nowNanos) {
         disconnected(hasStarted ? nowNanos : nowNanos - downtime.toNanos());
         hasStarted = true;

@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** How a thread that may block waits for work on another. A simulation runs that work instead of blocking. */
+/**
+ * How a thread that may block waits for work on another. The simulation tests supply an implementation that runs that
+ * work instead of blocking.
+ */
 @FunctionalInterface
 public interface Waiter {
 
