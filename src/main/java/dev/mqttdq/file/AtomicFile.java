@@ -25,7 +25,7 @@ public final class AtomicFile {
     }
 
     /**
-     * The caller has to fsync the directory.
+     * Replaces the file atomically. To make that durable, the caller has to fsync the directory.
      *
      * @param sync whether to fsync the content first; without that, a power failure may leave neither version
      */

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every change to stored data goes through this seam, so that tests can fill the disk, break it or cut its power.
- * Thread-safe.
+ * The file operations through which every change to stored data goes, so that tests can simulate a full disk, a broken
+ * one or a power failure. Thread-safe.
  */
 public interface Disk {
 
@@ -66,7 +66,7 @@ public interface Disk {
         Files.deleteIfExists(path);
     }
 
-    /** Sorted by name. */
+    /** The entries of a directory, sorted by name. */
     default List<Path> list(Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
@@ -74,8 +74,9 @@ public interface Disk {
     }
 
     /**
-     * Creates a private directory and its missing parents. Each is made durable, or a power failure could take all
-     * files below it. That includes the last one that exists: an earlier attempt may have ended before its fsync.
+     * Creates a directory and its missing parents. Each one's entry is fsynced, because a power failure could otherwise
+     * lose the directory with all files below it. So is the entry of the deepest directory that already exists, because
+     * an earlier attempt may have created it and crashed before its fsync.
      */
     default void createDirectories(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
@@ -85,13 +86,17 @@ public interface Disk {
             }
             PrivateFiles.createDirectories(directory);
         } else if (!Files.isWritable(directory.resolve(".."))) {
-            // This user has not created it, and a read-only file system may refuse the fsync.
+            // Skip the fsync. This user cannot have created the directory, because its parent is not writable, and a
+            // read-only file system may refuse the fsync.
             return;
         }
         syncParent(directory);
     }
 
-    /** Fsyncs the directory that holds this entry, unless the service may only pass through that directory. */
+    /**
+     * Fsyncs the directory that holds this entry. That is skipped if the service has no read permission for the
+     * directory, and so cannot open it.
+     */
     default void syncParent(Path entry) throws IOException {
         Path parent = entry.toAbsolutePath().getParent();
         if (parent != null && Files.isReadable(parent)) {
@@ -121,8 +126,8 @@ public interface Disk {
     }
 
     /**
-     * The space that storing leaves free for settlements and other programs: 16 MB, at most 1/32 of the volume, and
-     * none if its size is unknown.
+     * The space that is kept free when messages are stored, so that settlements can still be recorded and other
+     * programs can still write: 16 MB, at most 1/32 of the volume, and none if its size is unknown.
      */
     default long reserveBytes(Path directory) {
         return Math.min(RESERVE_BYTES, directory.toFile().getTotalSpace() / 32);

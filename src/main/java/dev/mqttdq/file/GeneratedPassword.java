@@ -6,7 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/** The operator's password if none is configured. Only the service's user can read its file, and no log has it. */
+/**
+ * The password that is generated for the operator's account if none is configured. Only the service's user can read its
+ * file, and it is never logged.
+ */
 public record GeneratedPassword(Path dataDir) {
 
     public Path file() {

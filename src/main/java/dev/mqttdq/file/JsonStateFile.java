@@ -60,7 +60,7 @@ public final class JsonStateFile<T> {
                 stored = JSON.treeToValue(content, type);
             }
         } catch (IOException | JacksonException e) {
-            // Only the class: a parser's message quotes the content.
+            // Log only the exception's class, because a parser's message quotes the file's content.
             log.warn(
                     "Ignoring {}: it is unreadable or corrupt ({})",
                     path,
@@ -69,7 +69,10 @@ public final class JsonStateFile<T> {
         return Optional.ofNullable(stored);
     }
 
-    /** Replaces the file atomically and durably, unless it already has this content. Returns whether it has now. */
+    /**
+     * Replaces the file atomically and durably, unless it already has this content. Returns whether the file has this
+     * content afterwards.
+     */
     public boolean write(T content) {
         if (newer || content.equals(stored)) {
             return !newer;
@@ -88,7 +91,7 @@ public final class JsonStateFile<T> {
         return !failing;
     }
 
-    /** Removes content that must not be read again. */
+    /** Deletes the file, if this object has read or written it, so that outdated content is not read again. */
     public void delete() {
         if (stored != null) {
             stored = null;

@@ -9,10 +9,13 @@ import java.util.concurrent.TimeUnit;
 /** Finds when bridges last wrote to disk, from the modification times of the files in their directories. */
 public final class LastWrite {
 
-    /** A bridge's directory, a partition, and its files. */
+    /** How many directory levels are searched: a bridge's directory holds partitions, which hold the files. */
     private static final int DEPTH = 2;
 
-    /** A hung volume must not keep the other bridges from starting. */
+    /**
+     * The search of a directory is abandoned after this time, so that a hung volume does not keep the other bridges
+     * from starting.
+     */
     private static final long TIMEOUT_SECONDS = 5;
 
     private LastWrite() {}
@@ -28,7 +31,10 @@ public final class LastWrite {
         return searches.stream().mapToLong(CompletableFuture::join).max().orElse(0);
     }
 
-    /** A hung volume keeps its thread for ever, so that must not be one of a shared pool. */
+    /**
+     * Runs a search on a thread of its own. A hung volume blocks that thread for ever, so it must not come from a
+     * shared pool.
+     */
     private static void startThread(Runnable search) {
         Thread thread = new Thread(search, "last-write");
         thread.setDaemon(true);

@@ -72,7 +72,10 @@ public final class VersionedFile {
         }
     }
 
-    /** A link is not replaced; its target is. */
+    /**
+     * Whether the directory in which the file would be replaced is writable. If the path is a symbolic link, that is
+     * the directory of its target, because the target is replaced and not the link.
+     */
     private boolean isInWritableDirectory() {
         try {
             return Files.isWritable(directory(target()));

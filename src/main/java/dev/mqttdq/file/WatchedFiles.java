@@ -37,7 +37,7 @@ public final class WatchedFiles<V> {
         return unchangedPolls >= quietPolls;
     }
 
-    /** True for one poll after each change. */
+    /** True from the poll at which a changed version becomes stable until the next poll. */
     public boolean hasJustBecomeStable() {
         return unchangedPolls == quietPolls;
     }
