@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects message loss by comparing a drop counter with its previous value. A loss is therefore recent from the first
- * check after it, however long ago it happened, until {@link WarningKind#EVENT_VISIBLE} has passed without another.
- * Thread-safe.
+ * Detects message loss by comparing a drop counter with its previous value. A loss counts as recent from the first
+ * check that notices it, however long ago it happened. It stays recent until {@link WarningKind#EVENT_VISIBLE} has
+ * passed without another. Thread-safe.
  */
 public final class LossDetector {
 
@@ -19,7 +19,7 @@ public final class LossDetector {
     private final LongSupplier counter;
     private long seen;
 
-    /** The messages of the recent loss; 0 if there is none. */
+    /** The number of messages in the recent loss; 0 if there is none. */
     private long lost;
 
     private long firstNoticedNanos;
@@ -29,7 +29,11 @@ public final class LossDetector {
         this.counter = counter;
     }
 
-    /** @param kept whether the messages dropped since the last call became dead letters, and so are not lost */
+    /**
+     * Checks the counter, and returns whether there is a recent loss.
+     *
+     * @param kept whether the messages dropped since the last call became dead letters, and so are not lost
+     */
     public synchronized boolean hasRecentLoss(boolean kept, long nowNanos) {
         if (nowNanos - lastNoticedNanos >= WarningKind.EVENT_VISIBLE.toNanos()) {
             lost = 0;

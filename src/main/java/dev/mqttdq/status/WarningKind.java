@@ -25,7 +25,7 @@ public enum WarningKind implements Labelled {
     RESUMED_AFTER_REFUSAL(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.SUMMARIZED),
     PUBLISHERS_BLOCKED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.NONE),
 
-    // The listener's clients. Only a refusal reaches the status of a bridge or queue.
+    // The listener's clients. Of these warnings, only the refusals affect the status of a bridge or queue.
     PUBLISH_REFUSED(Effect.LOSS, Lifetime.EVENT, LogPolicy.NONE),
     PUBLISH_WAITING(Effect.NOTICE, Lifetime.EVENT, LogPolicy.NONE),
     PUBLISH_WAITING_FOR_BROKER(Effect.NOTICE, Lifetime.EVENT, LogPolicy.NONE),
@@ -70,11 +70,11 @@ public enum WarningKind implements Labelled {
 
     /** What a warning does to the status of a bridge or queue. */
     enum Effect {
-        /** Leaves it unchanged. */
+        /** The status stays unchanged. */
         NOTICE,
-        /** Prevents the status ok. */
+        /** The status cannot be {@code ok}. */
         DEGRADED,
-        /** Prevents the status ok, and is reported as message loss ahead of any other problem. */
+        /** The status cannot be {@code ok}, and the warning is reported as message loss, ahead of any other problem. */
         LOSS
     }
 
@@ -88,11 +88,11 @@ public enum WarningKind implements Labelled {
     }
 
     enum LogPolicy {
-        /** The code that detects it logs it, or it is too common to log. */
+        /** The registry does not log the warning: either the code that detects it does, or it is too common to log. */
         NONE,
-        /** When it becomes active, and when its message changes. */
+        /** Logged when the warning becomes active, and when its message changes. */
         ON_CHANGE,
-        /** At once, and then with the number of repetitions, at growing intervals. */
+        /** Logged at once, and then with the number of repetitions, at growing intervals. */
         SUMMARIZED,
         /** At most once an hour. */
         HOURLY,

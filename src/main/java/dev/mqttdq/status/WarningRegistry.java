@@ -48,7 +48,10 @@ public final class WarningRegistry {
         raised.put(kindOf(warning), new Raised(warning, nanoTime.getAsLong() + visible.toNanos()));
     }
 
-    /** Only logs a warning, for an owner that derives it from its own state whenever the status is read. */
+    /**
+     * Logs a warning without keeping it. This is for an owner that derives the warning from its own state whenever the
+     * status is read.
+     */
     public synchronized void log(Warning warning) {
         WarningKind kind = kindOf(warning);
         switch (kind.logPolicy) {
@@ -87,12 +90,15 @@ public final class WarningRegistry {
         raised.remove(kind);
     }
 
-    /** Clears the warnings that a rebuilt source session determines again. */
+    /**
+     * Clears the warnings about the source session, because that is being rebuilt. The new session raises them again if
+     * they still apply.
+     */
     public synchronized void clearSession() {
         raised.keySet().removeIf(kind -> kind.lifetime == Lifetime.SESSION);
     }
 
-    /** Most severe first. */
+    /** The active warnings, the most severe first. */
     public synchronized List<Warning> active() {
         removeExpired();
         return raised.values().stream().map(Raised::warning).toList();
