@@ -12,8 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The latest delivered messages that match a filter. Viewers read it with a cursor, and the bridge overwrites it
- * without regard to them, so a slow viewer misses messages and never slows the bridge. Thread-safe.
+ * A buffer of the latest delivered messages that match a filter. Viewers read it with a cursor, and the bridge
+ * overwrites the oldest messages whether or not they were read, so a slow viewer misses messages and never slows the
+ * bridge. Thread-safe.
  */
 public final class Tail implements Consumer<ApplicationMessage> {
 
@@ -31,14 +32,19 @@ public final class Tail implements Consumer<ApplicationMessage> {
     private long total;
 
     /**
-     * @param message with at most one payload byte more than is shown
-     * @param size of the whole payload
+     * One message in the buffer.
+     *
+     * @param message the message, with its payload cut to one byte more than is shown
+     * @param size the size of the whole payload
      */
     public record TailedMessage(ApplicationMessage message, int size) {}
 
     /**
-     * @param missed messages that were overwritten before this read
-     * @param resumed whether the viewer's cursors included one of this tail; otherwise it starts at the present
+     * The result of one read.
+     *
+     * @param missed the number of messages that were overwritten before this read
+     * @param resumed whether one of the viewer's cursors belongs to this tail; otherwise the viewer starts with the
+     *     next message
      */
     public record Page(List<TailedMessage> entries, long missed, boolean resumed, String cursor) {}
 
@@ -74,7 +80,11 @@ public final class Tail implements Consumer<ApplicationMessage> {
         }
     }
 
-    /** @param cursors from the previous read, one for each instance */
+    /**
+     * Returns the messages since the viewer's last read.
+     *
+     * @param cursors the cursors from the previous read, one for each instance
+     */
     Page read(List<String> cursors) {
         OptionalLong position = cursors.stream()
                 .filter(cursor -> cursor.matches(prefix + "[0-9]{1,18}"))

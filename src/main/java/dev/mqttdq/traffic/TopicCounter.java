@@ -21,7 +21,7 @@ final class TopicCounter implements Consumer<ApplicationMessage> {
 
     static final int CAPACITY = 1_024;
 
-    /** The topics that survive an eviction, in each of the two rankings. */
+    /** The number of topics that survive an eviction, in each of the two rankings: by bytes and by messages. */
     static final int KEPT = CAPACITY / 4;
 
     /** Longer topics are counted by their beginning. */
@@ -32,13 +32,13 @@ final class TopicCounter implements Consumer<ApplicationMessage> {
     private long messages;
     private long bytes;
 
-    /** Upper bounds for any topic that has no entry. */
+    /** Upper bounds for the traffic of any topic that has no entry. */
     private long errorMessages;
 
     private long errorBytes;
 
     private static final class TopicCount {
-        /** The traffic that it may have had before it got this entry. */
+        /** The traffic that the topic may have had before it got this entry. */
         final long missedMessages;
 
         final long missedBytes;
@@ -90,7 +90,10 @@ final class TopicCounter implements Consumer<ApplicationMessage> {
         bytes += size;
     }
 
-    /** Frees at least half of the entries, so that the sorting is spread over many messages. */
+    /**
+     * Removes the topics with the least traffic. It frees at least half of the entries, so that the cost of sorting is
+     * spread over many messages.
+     */
     private void evict() {
         errorMessages = Math.max(errorMessages, threshold(TopicCount::maxMessages));
         errorBytes = Math.max(errorBytes, threshold(TopicCount::maxBytes));

@@ -18,7 +18,7 @@ class TrafficConfiguration {
     TrafficMonitor trafficMonitor(BridgeOperations bridges, ActiveConfiguration configurations, LongSupplier nanoTime) {
         TrafficMonitor monitor = new TrafficMonitor(
                 bridges::tap, () -> alwaysCounted(configurations.current()), nanoTime, InstantSource.system());
-        // Before the bridges start, so that their first messages count.
+        // Attach the counters now, before the bridges start, so that their first messages are counted.
         monitor.refresh();
 
         return monitor;

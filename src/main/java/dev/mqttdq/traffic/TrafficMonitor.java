@@ -24,9 +24,9 @@ import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * Attaches topic counters and tails to bridges when they are requested, and detaches them a minute after the last
- * request. With {@code traffic.count_topics}, every bridge keeps its counter. Thread-safe; the bridges never take this
- * lock.
+ * Attaches topic counters and {@linkplain Tail tails}, which are live views of delivered messages, to bridges when they
+ * are requested, and detaches them a minute after the last request. With {@code traffic.count_topics}, every bridge
+ * keeps its counter. Thread-safe; the bridges never take this lock.
  */
 public final class TrafficMonitor implements DataPath {
 
@@ -38,7 +38,7 @@ public final class TrafficMonitor implements DataPath {
     static final Duration LINGER = Duration.ofMinutes(1);
     static final int MAX_COUNTERS = 32;
 
-    /** This limit applies to the operator, and again to read-only accounts. */
+    /** The maximum number of tails. It applies separately to the operator and to read-only accounts. */
     static final int MAX_TAILS = 8;
 
     private final Function<String, DeliveryTap> taps;
@@ -51,7 +51,7 @@ public final class TrafficMonitor implements DataPath {
     /** When the operator (false) and read-only accounts (true) last used each tail. */
     private final Map<Boolean, Map<TailKey, Long>> tailUses = Map.of(false, new HashMap<>(), true, new HashMap<>());
 
-    /** Too many observers are attached; the message says for how long. */
+    /** Too many counters or tails are attached. The message says when to retry. */
     public static final class BusyException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
@@ -90,7 +90,7 @@ public final class TrafficMonitor implements DataPath {
         this.clock = clock;
     }
 
-    /** Starts counting if the bridge does not count yet. */
+    /** Returns the topic counts of a bridge, and starts counting if that has not begun yet. */
     public TopicCounts top(String bridge) {
         return counter(bridge, alwaysCounted.get().contains(bridge) ? Integer.MAX_VALUE : MAX_COUNTERS)
                 .counts();
@@ -105,9 +105,11 @@ public final class TrafficMonitor implements DataPath {
     }
 
     /**
-     * Clients with the same filter share a tail. Here {@code #} also matches topics that start with {@code $}.
+     * Reads the latest messages of a bridge that match a filter. Clients with the same filter share a tail. Here
+     * {@code #} also matches topics that start with {@code $}.
      *
-     * @param readOnly such accounts have a limit of their own, so that they cannot lock the operator out
+     * @param readOnly whether the caller has a read-only account; those have a limit of their own, so that they cannot
+     *     lock the operator out
      */
     public Tail.Page tail(String bridge, TopicFilter filter, List<String> cursors, boolean readOnly) {
         return tail(new TailKey(bridge, filter), readOnly).read(cursors);
