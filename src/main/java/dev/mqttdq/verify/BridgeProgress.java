@@ -11,7 +11,8 @@ import dev.mqttdq.message.TestMessage;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The bridge's own account of a probe's messages. It explains a failure, and is the only evidence without a subscriber.
+ * Follows the messages of an end-to-end test through the bridge's own counters and status. That explains a failure, and
+ * is the only evidence of delivery if the test cannot subscribe at the destination.
  */
 final class BridgeProgress {
 
@@ -27,7 +28,10 @@ final class BridgeProgress {
         before = snapshot(cluster.current());
     }
 
-    /** The payload for the last message. A bridge sends a topic in order, so its acknowledgement comes last. */
+    /**
+     * The payload for the test's last message, which is the one that the bridge follows. A bridge sends a topic's
+     * messages in order, so once that one is acknowledged, all are.
+     */
     String lastPayload() {
         return new String(last.payload(), StandardCharsets.UTF_8);
     }

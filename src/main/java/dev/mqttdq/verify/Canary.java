@@ -39,7 +39,7 @@ final class Canary implements SmartLifecycle {
 
     private static final Logger log = LoggerFactory.getLogger(Canary.class);
 
-    /** Lets bridges connect after a start or a reload. */
+    /** The delay before the first run, which gives the bridges time to connect after a start or a reload. */
     private static final Duration FIRST_DELAY = Duration.ofSeconds(10);
 
     private final MqttDqProperties properties;
@@ -139,7 +139,7 @@ final class Canary implements SmartLifecycle {
                                 result.reason() == null ? "" : ". " + result.reason());
             }
         } catch (RuntimeException e) {
-            // An exception would cancel the schedule.
+            // Catch everything, because an exception would cancel all later runs.
             log.warn("Canary of bridge {} skipped a run: {}", request.bridge(), e.toString());
         }
     }

@@ -20,7 +20,7 @@ record Deadline(long nanos, LongSupplier nanoTime) {
         return (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos - nanoTime.getAsLong()));
     }
 
-    /** Returns the deadline of a step that must leave time for others. */
+    /** A deadline after half of the remaining time, for a step that must leave time for later ones. */
     Deadline half() {
         return after(Duration.ofMillis(millisLeft() / 2), nanoTime);
     }

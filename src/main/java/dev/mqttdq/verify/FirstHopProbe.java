@@ -44,8 +44,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests what a source broker keeps while this service is down: a session of its own disconnects, messages are published
- * for it, and it returns to count them. It uses the bridges' client, so that the broker treats it like them. Used once.
+ * Tests which messages a source broker keeps while this service is down. The probe subscribes with a session of its
+ * own, disconnects, publishes messages for that session, and reconnects to count them. It uses the same MQTT client as
+ * the bridges, so that the broker treats it like them. An instance is used once.
  */
 final class FirstHopProbe {
 
@@ -56,20 +57,28 @@ final class FirstHopProbe {
             + " the broker as it is, and test without QoS 0: the checkbox in the web UI, --no-qos0 in the command,"
             + " qos0=false in the API, or tests.firstHopQos0: false in the chart";
 
-    /** QoS 0 messages share the queue of the others, so a few show whether the broker keeps them at all. */
+    /**
+     * The maximum number of QoS 0 messages. A broker puts them into the same queue as QoS 1 messages, whose limit is
+     * tested separately, so a few are enough to show whether it keeps them at all.
+     */
     private static final int MAX_QOS0_COUNT = 100;
 
     private static final int PAYLOAD_BYTES = 256;
 
-    /** This burst gives at most 2,000 messages per second, because other sessions may receive them too. */
+    /**
+     * The number of messages between two pauses. It limits the rate to 2,000 messages per second, because other
+     * sessions may receive them too.
+     */
     private static final int BURST = 100;
 
     private static final long BURST_PAUSE_MILLIS = 50;
 
-    /** No packet marks the end of a backlog. */
+    /**
+     * The backlog counts as complete after this long without a message, because MQTT has no packet that marks its end.
+     */
     private static final long SILENCE_SECONDS = 2;
 
-    /** Ends the session at an MQTT 5 broker even if the cleanup fails. */
+    /** The expiry of the probe's session, so that an MQTT 5 broker ends it even if the cleanup fails. */
     private static final Duration SESSION_EXPIRY = Duration.ofMinutes(2);
 
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);
@@ -153,7 +162,10 @@ final class FirstHopProbe {
         }
     }
 
-    /** A live message comes first, so that a silent denial is not mistaken for a small queue. */
+    /**
+     * Subscribes, and goes offline. One message is first sent while the subscriber is connected, so that an ACL that
+     * silently discards messages is not mistaken for a small queue.
+     */
     private void subscribe() throws IOException {
         try (Subscriber subscriber = new Subscriber(SESSION_EXPIRY, 0, 1)) {
             subscriber.connect();
@@ -168,7 +180,10 @@ final class FirstHopProbe {
         }
     }
 
-    /** Records the result, and any loss with its remedy. */
+    /**
+     * Tests whether the broker keeps this many messages for the offline session. Records the result, and any loss with
+     * its remedy.
+     */
     private boolean keepsAll(Qos qos, int count) throws IOException {
         ProbeDrops drops = network.probeDrops(source);
         drops.add(count);
@@ -177,7 +192,8 @@ final class FirstHopProbe {
             kept = publishAndCount(qos, count);
             return kept == count;
         } finally {
-            // A broker that queues nothing for the session counts no drop either.
+            // The messages were registered above as drops that this probe may cause. Deduct those that were kept. If
+            // none was kept, deduct all, because a broker that queues nothing for the session counts no drop either.
             drops.add(kept == 0 ? -count : -kept);
         }
     }
@@ -210,7 +226,8 @@ final class FirstHopProbe {
             remedy = "Set queue_qos0_messages true (mosquitto, which then queues them without a limit for every offline"
                     + " session) or mqtt.mqueue_store_qos0 = true (EMQX)";
         } else {
-            // That explains the loss of the QoS 0 messages too, whatever the broker's setting for them.
+            // The broker kept no QoS 1 message. That also explains a loss of QoS 0 messages, so withdraw any advice
+            // about those.
             problems.clear();
             remedy = "It keeps the session, but queues nothing for it. With mosquitto, set per_listener_settings false."
                     + " Check that the ACL lets this account read while it is disconnected";
@@ -247,7 +264,10 @@ final class FirstHopProbe {
         }
     }
 
-    /** Completes with any refusal once the broker has read the message, also with QoS 0. */
+    /**
+     * Publishes one numbered message. The result completes once the broker has read it, even with QoS 0, and holds the
+     * broker's refusal if there was one.
+     */
     private CompletableFuture<Optional<RemoteException>> send(PublishingConnection publisher, Qos qos) {
         CompletableFuture<Optional<RemoteException>> result = new CompletableFuture<>();
         byte[] payload = ByteBuffer.allocate(PAYLOAD_BYTES).putInt(published++).array();
@@ -282,7 +302,7 @@ final class FirstHopProbe {
         }
     }
 
-    /** Lets the probe's thread wait for a connection. */
+    /** Turns a connection's events into futures, so that the probe's thread can wait for them. */
     private class Events<C extends MqttConnection> implements ConnectionListener<C> {
 
         final CompletableFuture<Connack> connack = new CompletableFuture<>();

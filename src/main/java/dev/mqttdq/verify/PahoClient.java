@@ -29,10 +29,13 @@ abstract class PahoClient<T, C> implements ClientManager<T, C> {
 
     abstract void connect(Deadline deadline) throws IOException;
 
-    /** Returns the SUBACK code, which the adapter ignores. */
+    /** Subscribes, and returns the SUBACK's reason code, which Spring Integration's adapter would ignore. */
     abstract int subscribe(String topic, Deadline deadline) throws IOException;
 
-    /** Waits until the broker's Receive Maximum, which exists only in MQTT 5, allows another message. */
+    /**
+     * Waits until the broker's Receive Maximum allows another message. Only MQTT 5 has that limit, so by default this
+     * does nothing.
+     */
     void awaitRoom(Deadline deadline) throws IOException {}
 
     abstract AbstractMqttMessageHandler<T, C> handler();
@@ -40,7 +43,7 @@ abstract class PahoClient<T, C> implements ClientManager<T, C> {
     /** An adapter that emits payloads as byte arrays. */
     abstract AbstractMqttMessageDrivenChannelAdapter<T, C> adapter(String topic);
 
-    /** The last PUBACK's reason code, which the handler ignores. Empty before MQTT 5. */
+    /** The last PUBACK's reason code, which Spring Integration's handler ignores. Empty before MQTT 5. */
     abstract OptionalInt lastPublishCode();
 
     @Override
@@ -60,7 +63,7 @@ abstract class PahoClient<T, C> implements ClientManager<T, C> {
 
     @Override
     public void addCallback(ConnectCallback callback) {
-        // There is no reconnect to announce.
+        // Nothing to do: this client never reconnects, so the callback would never run.
     }
 
     @Override
@@ -70,7 +73,7 @@ abstract class PahoClient<T, C> implements ClientManager<T, C> {
 
     @Override
     public <M> void addDefaultMessageHandler(DefaultMessageHandler<M> handler) {
-        // Needed only for shared subscriptions.
+        // Nothing to do: a default handler is needed only for shared subscriptions.
     }
 
     @Override
@@ -95,6 +98,6 @@ abstract class PahoClient<T, C> implements ClientManager<T, C> {
 
     @Override
     public void setBeanName(String name) {
-        // Not a bean.
+        // Nothing to do: this client is not a Spring bean.
     }
 }

@@ -17,7 +17,7 @@ import org.springframework.integration.mqtt.outbound.MqttPahoMessageHandler;
 import org.springframework.integration.mqtt.support.DefaultPahoMessageConverter;
 import picocli.CommandLine.Parameters;
 
-/** MQTT 3.1 and 3.1.1. */
+/** The probe's Paho client for MQTT 3.1 and 3.1.1. */
 @SuppressWarnings("removal") // Spring Integration 7.2 deprecates its Paho adapters.
 final class PahoV3Client extends PahoClient<IMqttAsyncClient, MqttConnectOptions> {
 
@@ -33,7 +33,8 @@ final class PahoV3Client extends PahoClient<IMqttAsyncClient, MqttConnectOptions
                 version == ProtocolVersion.V3
                         ? MqttConnectOptions.MQTT_VERSION_3_1
                         : MqttConnectOptions.MQTT_VERSION_3_1_1);
-        // Paho frees a slot only some time after it reports the acknowledgement.
+        // The probe has only one message in flight, but needs a higher limit: Paho frees an in-flight slot only some
+        // time after it reports the acknowledgement.
         options.setMaxInflight(1_000);
         if (!parameters.login().username().isEmpty()) {
             options.setUserName(parameters.login().username());

@@ -20,13 +20,16 @@ import org.springframework.integration.mqtt.outbound.Mqttv5PahoMessageHandler;
 import org.springframework.integration.mqtt.support.MqttHeaderMapper;
 import picocli.CommandLine.Parameters;
 
-/** MQTT 5. */
+/** The probe's Paho client for MQTT 5. */
 @SuppressWarnings("removal") // Spring Integration 7.2 deprecates its Paho adapters.
 final class PahoV5Client extends PahoClient<IMqttAsyncClient, MqttConnectionOptions> {
 
     private static final Logger log = LoggerFactory.getLogger(PahoV5Client.class);
 
-    /** The broker then skips other publishers' large messages on the probe's topic. */
+    /**
+     * The Maximum Packet Size that the probe announces, so that the broker does not send it other publishers' large
+     * messages on the same topic.
+     */
     private static final long MAX_PACKET_BYTES = 128 << 10;
 
     private final MqttConnectionOptions options = new MqttConnectionOptions();

@@ -111,10 +111,10 @@ final class Probe {
                         : failed(progress.obstacle(bridge)));
     }
 
-    /** Returns a result only if publishing fails. */
+    /** Publishes the test messages at the source. Returns a failed result if that fails, and otherwise nothing. */
     private Optional<Verification> publish() {
 
-        // These settings drop all but the last of a topic's messages on purpose.
+        // These settings drop all but the last of a topic's messages on purpose, so send only one.
         boolean thinned = bridge.queue().keep() == StorageSettings.Keep.LATEST
                 || !bridge.topicInterval().isZero();
         int count = thinned ? 1 : request.count();
@@ -136,7 +136,8 @@ final class Probe {
     }
 
     private Verification observe(ProbeConnection observer) {
-        // With receipts, the messages have not arrived before the receiver has confirmed them.
+        // If the bridge uses batch receipts, seeing the messages at the broker is not enough. They count as delivered
+        // only once the receiving instance has confirmed them.
         if (!waitFor(() -> (isComplete() && !bridge.batch().receipts()) || progress.isAcknowledged(sent), deadline)) {
             return failed(progress.obstacle(bridge));
         }
@@ -144,8 +145,8 @@ final class Probe {
     }
 
     /**
-     * Acknowledged messages are missing. Publishing directly shows whether the broker denies writing or reading the
-     * topic.
+     * Finds out why messages that the destination has acknowledged did not reach the probe. The probe publishes a
+     * control message there directly, which shows whether the broker denies writing or reading the topic.
      */
     private Verification diagnose(ProbeConnection observer) {
         if (bridge.batch().receipts()) {
@@ -197,7 +198,10 @@ final class Probe {
         return Deadline.after(ARRIVAL_GRACE, deadline.nanoTime());
     }
 
-    /** Always waits once, which also gives duplicates time to arrive. */
+    /**
+     * Polls until the condition holds or the deadline passes. It always pauses once first, which also gives duplicates
+     * time to arrive.
+     */
     private static boolean waitFor(BooleanSupplier condition, Deadline until) {
         do {
             Polling.pause(POLL_INTERVAL);

@@ -32,7 +32,7 @@ final class ProbeConnection implements AutoCloseable {
     static final String CONNECTION_LIMIT =
             "the number of connections is limited, so the probe could displace the bridge";
 
-    /** Paho's connector, sender, receiver, callback, ping and WebSocket tasks. */
+    /** Paho needs one thread for each of its tasks: connector, sender, receiver, callback, ping and WebSocket. */
     private static final int THREADS = 6;
 
     private static final int V3_CLIENT_ID_LENGTH = 23;
@@ -112,11 +112,12 @@ final class ProbeConnection implements AutoCloseable {
         ProbeSocket socket = new ProbeSocket(broker, address, target.tls(), deadline);
         cleanup.push(socket::close);
 
-        // Random, so that it never takes over a bridge's session.
+        // The client ID is random, so that the probe never takes over a bridge's session.
         String clientId = target.clientIdPrefix() + "verify-"
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         int cut = version == ProtocolVersion.V3 ? Math.max(0, clientId.length() - V3_CLIENT_ID_LENGTH) : 0;
-        // Only WebSocket uses the address in the URL. Paho cannot parse host names with underscores.
+        // Only WebSocket uses the address in the URL; the socket is already connected. Otherwise use a dummy host,
+        // because Paho cannot parse host names with underscores.
         String url = broker.access().isWebSocket()
                 ? "ws://" + address + broker.access().path()
                 : "tcp://localhost";
@@ -126,7 +127,8 @@ final class ProbeConnection implements AutoCloseable {
     private IntegrationFlowRegistration start(String name, IntegrationFlow flow) {
         IntegrationFlowRegistration registration = flows.register(name, flow);
         cleanup.push(() -> flows.remove(registration));
-        // Separately, because stopping waits for the broker and removing holds a lock that bridges need.
+        // Stop the flow in a step of its own before it is removed. Stopping waits for the broker, and must not happen
+        // during the removal, which holds a lock that bridges need.
         cleanup.push(registration::stop);
         registration.start();
         return registration;
@@ -163,7 +165,7 @@ final class ProbeConnection implements AutoCloseable {
         return code < PahoClient.FIRST_ERROR_CODE ? Optional.empty() : Optional.of(ReasonCodes.describe(code));
     }
 
-    /** Whether the last acknowledgement could have reported a refusal. */
+    /** Whether the last acknowledgement could have reported a refusal, which requires MQTT 5. */
     boolean reportsRefusals() {
         return client.lastPublishCode().isPresent();
     }

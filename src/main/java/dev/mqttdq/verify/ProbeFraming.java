@@ -22,7 +22,10 @@ sealed interface ProbeFraming {
     /** The payload that carries a text. */
     byte[] wrap(String text);
 
-    /** A payload that only shows whether the topic works. */
+    /**
+     * The payload of a control message, which the probe publishes directly at the destination to test whether the topic
+     * works there.
+     */
     byte[] control(String text);
 
     List<String> unwrap(byte[] payload);

@@ -44,7 +44,10 @@ final class ProbeSocket extends SocketFactory implements AutoCloseable {
         }
     }
 
-    /** Works once: Spring Integration's handler would otherwise reconnect without a limit. */
+    /**
+     * Returns the connected socket, but only once. Spring Integration's handler would otherwise reconnect without a
+     * limit.
+     */
     @Override
     public Socket createSocket() throws IOException {
         if (used.getAndSet(true)) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a Paho client within the broker's Receive Maximum. Paho reports an acknowledgement before its callback thread
- * frees the in-flight slot, so even a publisher that waits for each one can exceed the limit. That thread calls the
- * listener after freeing the slot.
+ * frees the in-flight slot, so even a publisher that waits for each one can exceed the limit. This class therefore
+ * waits for the action listener, which that thread calls only after freeing the slot.
  *
  * <p>Owned by the publishing thread.
  */
@@ -37,7 +37,10 @@ final class PublishSlot {
         }
     }
 
-    /** Takes the slot only if Paho accepts the message, because it calls no listener after it has thrown. */
+    /**
+     * Publishes a message, and marks the slot as taken until Paho calls the listener. If Paho throws, the slot stays
+     * free, because no listener is called then.
+     */
     IMqttToken publish(Publish publish, @Nullable MqttActionListener next) throws MqttException {
         CountDownLatch done = new CountDownLatch(1);
         IMqttToken token = publish.start(new MqttActionListener() {
