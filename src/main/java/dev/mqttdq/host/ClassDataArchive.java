@@ -21,7 +21,10 @@ import org.springframework.util.FileSystemUtils;
  */
 final class ClassDataArchive {
 
-    /** For each process. The launcher runs them at the lowest priority, possibly on a slow and busy machine. */
+    /**
+     * The timeout for each child process. It is long, because the launcher runs them at the lowest priority, possibly
+     * on a slow and busy machine.
+     */
     private static final long TIMEOUT_MINUTES = 60;
 
     /** The last line that the service logs during its start. */
@@ -72,7 +75,8 @@ final class ClassDataArchive {
                 for (String line = log.readLine(); line != null; line = log.readLine()) {
                     System.out.println(line);
                     if (line.contains(STARTED)) {
-                        // Unlike the process, its handle leaves the log open.
+                        // Stop the service once it has forwarded a message. Use its handle for that, because
+                        // Process.destroy would also close the log that is being read.
                         broker.forwarded()
                                 .whenComplete(
                                         (any, failure) -> service.toHandle().destroy());

@@ -19,7 +19,10 @@ import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** Warns in the image about messages that a new container would lose, or that the service does not read. */
+/**
+ * Warns, when the service runs in its container image, about messages that would be lost with the container, or that
+ * are in a directory which the service does not use.
+ */
 @Component
 @ConditionalOnProperty(ImageDataDirectory.DEFAULT)
 final class ContainerStorageWarnings implements RuntimeWarnings {

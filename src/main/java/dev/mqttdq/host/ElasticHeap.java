@@ -23,7 +23,9 @@ import org.springframework.stereotype.Component;
 @ConditionalOnBooleanProperty("launcher.elastic-heap")
 final class ElasticHeap {
 
-    /** Full collections that are closer together take about a tenth of a processor. */
+    /**
+     * Two full collections within this time make the heap expand. At that rate they take about a tenth of a processor.
+     */
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration QUIET_PERIOD = Duration.ofMinutes(1);
@@ -47,7 +49,10 @@ final class ElasticHeap {
         lastCollection = nanoTime.getAsLong() - BUSY_INTERVAL.toNanos();
     }
 
-    /** The full collections of the start say nothing about the traffic. */
+    /**
+     * Begins to watch the full collections. That waits until the application is ready, because those during startup say
+     * nothing about the traffic.
+     */
     @EventListener(ApplicationReadyEvent.class)
     void start() {
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
@@ -74,7 +79,10 @@ final class ElasticHeap {
         }
     }
 
-    /** The shares of the heap, in percent, between which a full collection keeps the free space. */
+    /**
+     * The minimum and maximum free space, in percent of the heap, that the JVM keeps after a full collection by
+     * resizing the heap.
+     */
     record FreeRatios(int min, int max) {
 
         private static final String MIN = "MinHeapFreeRatio";
@@ -86,7 +94,10 @@ final class ElasticHeap {
                     Integer.parseInt(jvm().getVMOption(MAX).getValue()));
         }
 
-        /** Expands the heap, or restores these ratios. The JVM rejects a minimum above the maximum. */
+        /**
+         * Expands the heap, or restores these ratios. The order of the two settings matters, because the JVM rejects a
+         * minimum above the maximum.
+         */
         void apply(boolean expand) {
             if (expand) {
                 jvm().setVMOption(MAX, Integer.toString(Math.max(max, EXPANDED.max)));

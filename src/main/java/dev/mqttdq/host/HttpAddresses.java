@@ -7,7 +7,10 @@ import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
-/** Binds both HTTP ports to the loopback interface, unless they have an address, or others must reach them. */
+/**
+ * Binds both HTTP ports to the loopback interface by default. That does not apply to a port with a configured address,
+ * in a container, or to the REST API port if peers must reach it.
+ */
 public final class HttpAddresses {
 
     private static final String LOOPBACK = "127.0.0.1";
@@ -25,7 +28,7 @@ public final class HttpAddresses {
         if (!hasPeers) {
             defaults.put("server.address", LOOPBACK);
         }
-        // Spring refuses an address for a management port that is not a port of its own.
+        // Set a management address only if management has a port of its own. Otherwise Spring refuses the setting.
         if (ManagementPortType.get(environment) == ManagementPortType.DIFFERENT) {
             defaults.put("management.server.address", LOOPBACK);
         }

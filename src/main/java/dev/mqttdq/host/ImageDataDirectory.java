@@ -15,8 +15,9 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Selects the image's data directory, and refuses a start that would leave the messages in it behind. This runs before
- * the default configuration file is chosen.
+ * Makes the container image's data directory the default. It refuses to start if that directory holds messages and the
+ * configured one holds none, because those messages would never be delivered. This runs before the default
+ * configuration file is chosen.
  */
 @Order(0)
 public final class ImageDataDirectory implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
@@ -50,7 +51,10 @@ public final class ImageDataDirectory implements ApplicationListener<Application
         }
     }
 
-    /** The first release wrote no marker file. */
+    /**
+     * Whether a directory holds this service's data. Besides the marker file, it looks for the directories of bridges
+     * and queues, because the first release wrote no marker.
+     */
     static boolean holdsData(Path directory) {
         return Stream.of("mqttdq.mark", "emqx_bridge_mqtt_dq", "message_queues")
                 .map(directory::resolve)

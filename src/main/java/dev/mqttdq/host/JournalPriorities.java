@@ -33,7 +33,10 @@ public final class JournalPriorities implements ApplicationListener<ApplicationE
         }
     }
 
-    /** A process with redirected output inherits the variable too, so its device and inode must match. */
+    /**
+     * Whether standard output goes to the systemd journal. A process whose output is redirected inherits
+     * {@code JOURNAL_STREAM} too, so the device and inode in that variable are compared with the actual ones.
+     */
     private static boolean writesToJournal() {
         String journal = System.getenv("JOURNAL_STREAM");
         Path output = Path.of("/proc/self/fd/1");

@@ -10,7 +10,10 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
 
-/** Warns if the heap leaves too little of the container's memory. A process that the kernel kills logs nothing. */
+/**
+ * Warns at startup if the heap leaves too little of the container's memory for the rest of the process. The warning
+ * must come in advance, because a process that the kernel kills for lack of memory logs nothing.
+ */
 @Component
 @ConditionalOnProperty(ImageDataDirectory.DEFAULT)
 final class MemoryLimitCheck {

@@ -28,7 +28,10 @@ final class Mounts {
                 .forEach(fields -> sourceByMountPoint.put(unescape(fields[MOUNT_POINT_FIELD]), fields[SOURCE_FIELD]));
     }
 
-    /** Names the storage of an absolute path without links, if a new container would not see its content. */
+    /**
+     * Describes where a directory is stored if a new container would not see its content; empty if it is on a lasting
+     * volume. The path must be absolute and without symbolic links.
+     */
     Optional<String> ephemeralStorage(Path directory) {
         for (Path path = directory; path.getParent() != null; path = path.getParent()) {
             String source = sourceByMountPoint.get(path.toString());

@@ -24,8 +24,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
 /**
- * Reports readiness and the result of a reload to the launcher, through files in the unit's runtime directory. Java
- * cannot write to systemd's datagram socket, a signal returns no result, and the REST API requires a password.
+ * Reports readiness and the result of a reload to the launcher, through files in the unit's runtime directory. Files
+ * are used because Java cannot write to systemd's datagram socket, a signal returns no result, and the REST API
+ * requires a password.
  */
 @Component
 @ConditionalOnProperty(SystemdUnit.CONTROL_DIRECTORY)
@@ -67,14 +68,14 @@ final class SystemdControl implements AutoCloseable {
             refresher.ifAvailable(ContextRefresher::refresh);
             return configurations.reload().join().problems();
         } catch (RuntimeException e) {
-            // The exception's message may quote a secret from the file.
+            // Report only the exception's class, because its message may quote a secret from the file.
             String cause = e.getClass().getSimpleName();
             return List.of(new Problem(
                     "configuration", null, "could not be reloaded (" + cause + "); check application.yaml"));
         }
     }
 
-    /** An empty file means success. */
+    /** Writes a result file with the problems, one per line. An empty file means success. */
     private void report(String file, List<Problem> problems) throws IOException {
         AtomicFile.write(Disk.REAL, directory.resolve(file), StandardCharsets.UTF_8.encode(Problem.lines(problems)));
     }
