@@ -12,11 +12,15 @@ public final class Phases {
     /** Spring Integration's channels accept messages. */
     public static final int CHANNELS = Integer.MIN_VALUE;
 
-    /** Stores the node name before a connection uses it. The engine has accepted the data directory by now. */
+    /**
+     * Stores the node name before any connection uses it. By this phase, the storage engine has checked the data
+     * directory.
+     */
     public static final int SITE = CHANNELS + 1;
 
     /**
-     * A shared connection needs its will before it opens. Spring stops this bean just before the bridges, because it
+     * The publisher of the site's status messages starts before the bridges, because a connection that it shares with
+     * them needs its will before it opens. Spring nevertheless stops that bean just before the bridges, because it
      * depends on them. The value is above the phases of Spring Integration's endpoints.
      */
     public static final int STATUS_MESSAGES = SmartLifecycle.DEFAULT_PHASE - 4096;
@@ -41,16 +45,22 @@ public final class Phases {
      */
     public static final class Shutdown {
 
-        /** The listener stores the wills while every bridge and queue still accepts messages. */
+        /**
+         * The MQTT listener disconnects its publishers and stores their wills, while every bridge and queue still
+         * accepts messages.
+         */
         public static final int PUBLISHERS = Ordered.HIGHEST_PRECEDENCE;
 
-        /** A replica that a scale-down removes drains. The Kafka engine hands over its slots. */
+        /** If a scale-down removes this replica, it drains its backlog. The Kafka engine hands over its slots. */
         public static final int DRAIN = PUBLISHERS + 1;
 
         /** The queues stop dispatching, and wait for the acknowledgements of their messages in flight. */
         public static final int DISPATCH = DRAIN + 1;
 
-        /** The listener closes, so that a slow HTTP request does not delay the failover of its consumers. */
+        /**
+         * The MQTT listener closes now, ahead of the web server, so that a slow HTTP request does not delay its
+         * consumers' failover to another instance.
+         */
         public static final int CONSUMERS = DISPATCH + 1;
 
         /** A running read of the ConfigMap ends before Spring Cloud closes the Kubernetes client. */
