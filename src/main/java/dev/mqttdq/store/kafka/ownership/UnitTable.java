@@ -19,10 +19,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The catalog document that lists each bridge and queue with its slot and topics. Only a private copy may be modified.
+ * The catalog document that lists each <i>unit</i>, which is a bridge or a queue, with its slot and topics. Its
+ * collections are mutable, but only a private copy may be modified.
  *
- * @param version as it was read
- * @param units by the location of their root {@link LogId}
+ * @param version the format version in which it was read
+ * @param units the units, by the location of their root {@link LogId}
  * @param trash topics that no unit refers to any more, and that are yet to be deleted
  */
 public record UnitTable(int version, SortedMap<String, Unit> units, SortedSet<String> trash) {
