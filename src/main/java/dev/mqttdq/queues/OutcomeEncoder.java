@@ -84,7 +84,10 @@ final class OutcomeEncoder {
         return bytes.toByteArray();
     }
 
-    /** Text that is cut within a character stays text. */
+    /**
+     * Writes the start of the payload, as text if it is UTF-8 and otherwise as Base64. If the cut falls inside a
+     * multi-byte character, the payload still counts as text.
+     */
     private void writePayload(JsonGenerator json, byte[] payload) {
         int length = Math.min(payload.length, PAYLOAD_BYTES);
         String text = Utf8.text(payload, length);
