@@ -4,7 +4,6 @@ import dev.mqttdq.batch.BatchStats;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
@@ -30,12 +29,6 @@ public record BridgeSummary(
         @Nullable BatchStats batches,
         Map<String, Long> linkBytes,
         Map<String, Long> linkBytesLastMonth) {
-
-    /** A service of the last release reports no byte counts. */
-    public BridgeSummary {
-        linkBytes = Objects.requireNonNullElse(linkBytes, Map.of());
-        linkBytesLastMonth = Objects.requireNonNullElse(linkBytesLastMonth, Map.of());
-    }
 
     /** Without the values that a newer one has replaced, which is what {@code queue.keep = latest} is for. */
     public long dropsExceptReplaced() {

@@ -34,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <pre>
  * {
- *   "version": 4,
+ *   "version": 5,
  *   "options": {…},                    as in PUT /queues/config; present only if set there
  *   "queues": [
  *     {"id": "…", "declared": false, "name": "…", "topic_filter": "…", …}   as in POST /queues
@@ -42,8 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
  * }
  * </pre>
  *
- * <p>Version 5 adds {@code former_names} to a queue that was renamed more than once. A file without such a queue is
- * written as version 4, which the last release can read during a rolling upgrade.
+ * <p>Version 5 adds {@code former_names} to a queue that was renamed more than once.
  *
  * <p>Rewriting a large file for each new queue would wear out flash memory. On disk, the latest queues therefore go to
  * {@code <key>.added}, which has the same layout. Any other change merges it into the main file.
@@ -51,7 +50,6 @@ import tools.jackson.databind.json.JsonMapper;
 final class RegistryFile {
 
     private static final int VERSION = 5;
-    private static final int VERSION_WITHOUT_FORMER_NAMES = 4;
     private static final String FORMER_NAMES = "former_names";
 
     /** Up to this many queues, the main file is cheap enough to rewrite for each new one. */
@@ -317,8 +315,8 @@ final class RegistryFile {
 
     private static byte[] encode(@Nullable Options options, Collection<QueueDefinition> queues) {
         Map<String, Object> tree = new LinkedHashMap<>();
-        boolean hasFormerNames = queues.stream().anyMatch(QueueDefinition::hasNameHistory);
-        tree.put("version", hasFormerNames ? VERSION : VERSION_WITHOUT_FORMER_NAMES);
+
+        tree.put("version", VERSION);
         if (options != null) {
             tree.put("options", EffectiveConfiguration.options(options));
         }

@@ -337,7 +337,7 @@ class QueueRegistryTest {
     @Test
     void refusesAFileOfALaterVersionButKeepsIt() throws Exception {
         Registries.create(open(), queue("a", "t"));
-        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 4", "\"version\" : 6"));
+        Files.writeString(file(), Files.readString(file()).replace("\"version\" : 5", "\"version\" : 6"));
 
         assertThatThrownBy(this::open).hasMessageContaining("newer version", "layout 6", "registry.json");
         assertThat(file()).content().contains("\"version\" : 6");
@@ -388,7 +388,7 @@ class QueueRegistryTest {
         assertThat(commands.outcomeQueue()).isEqualTo("results");
 
         Registries.create(registry, queue("a", "t"));
-        assertThat(file()).content().contains("\"version\" : 4");
+        assertThat(file()).content().contains("\"version\" : 5");
         assertThat(open().find("commands").orElseThrow().settings()).isEqualTo(commands);
     }
 
@@ -471,7 +471,7 @@ class QueueRegistryTest {
         stored.read(configured(DEFAULTS), null);
         stored.mergeAdditions();
         assertThat(additions()).doesNotExist();
-        assertThat(file()).content().contains("\"version\" : 4");
+        assertThat(file()).content().contains("\"version\" : 5");
         assertThat(open().all()).isEqualTo(registry.all());
     }
 
