@@ -497,15 +497,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         }
     }
 
-    /** Unsubscribes a unit. Returns true once its broker session and its backlog are empty. */
-    protected final boolean drain(M one) {
-        if (!one.isDraining()) {
-            one.drain();
-        }
-        return one.remains().drained();
-    }
-
-    /** Subscribes a unit again after {@link #drain}. */
+    /** Subscribes a unit again after {@link #drain()}. */
     protected final void stay(M one) {
         one.stay();
         // A drain of the whole manager ends only when its last unit has resumed.

@@ -8,16 +8,13 @@ import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.TestSettings;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.config.settings.CanarySettings;
 import dev.mqttdq.config.settings.ClusterSettings;
-import dev.mqttdq.config.settings.EngineSettings;
 import dev.mqttdq.config.settings.FleetSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
-import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.settings.ServerAddress;
-import dev.mqttdq.config.settings.TrafficSettings;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.testkit.BridgeSettingsBuilder;
+import dev.mqttdq.testkit.DefaultSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -98,13 +95,13 @@ final class FakeConfiguration implements ConfigurationStates {
                 TestSettings.of(
                         BrokerSettings.class, Map.of("name", "local", "broker", new ServerAddress("localhost", 1883))),
                 new ClusterSettings(false, List.of(), Secret.NONE, Duration.ofSeconds(5), "mqtt-dq"),
-                EngineSettings.DISK,
+                DefaultSettings.ENGINE,
                 Map.of("cloud", bridge("to-cloud").remote()),
                 BRIDGES,
                 QUEUES,
-                NotifySettings.NOBODY,
-                CanarySettings.OFF,
-                TrafficSettings.ON_DEMAND,
+                DefaultSettings.NOTIFY,
+                DefaultSettings.CANARY,
+                DefaultSettings.TRAFFIC,
                 FleetSettings.OFF,
                 Map.of(),
                 Map.of(),

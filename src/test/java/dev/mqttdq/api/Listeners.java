@@ -5,9 +5,9 @@ import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.listener.FakeRouting;
 import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.listener.access.Limits;
-import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import dev.mqttdq.queues.dispatch.QueueTopic;
+import dev.mqttdq.testkit.DefaultSettings;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +46,7 @@ final class Listeners {
                         new FakeRouting(),
                         () -> 1,
                         Limits.DEFAULT,
-                        ConnectionLimit.Resources.HEAP_ONLY),
+                        DefaultSettings.HEAP_ONLY),
                 any -> List.of());
     }
 }

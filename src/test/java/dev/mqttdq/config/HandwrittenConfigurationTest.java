@@ -268,16 +268,20 @@ class HandwrittenConfigurationTest {
 
         Path trusted = Files.createDirectory(directory.resolve("trusted"));
         String settings = "remotes.r.ssl { enable = true, cacertdir = \"%s\" }".formatted(trusted);
-        assertThat(CredentialFiles.check(load(settings)).toString()).contains("contains no readable PEM certificate");
+        assertThat(CredentialFiles.check(load(settings), any -> true).toString())
+                .contains("contains no readable PEM certificate");
         Files.copy(old.certificate(), trusted.resolve("old.pem"));
-        assertThat(CredentialFiles.check(load(settings)).toString()).contains("the CA certificate 'CN=old' expires at");
+        assertThat(CredentialFiles.check(load(settings), any -> true).toString())
+                .contains("the CA certificate 'CN=old' expires at");
         CertificateAuthority.create(trusted, "successor");
-        assertThat(CredentialFiles.check(load(settings))).isEmpty();
+        assertThat(CredentialFiles.check(load(settings), any -> true)).isEmpty();
     }
 
     private String problems(Path certificate, Path key) throws IOException {
-        return CredentialFiles.check(load("remotes.r.ssl { enable = true, certfile = \"%s\", keyfile = \"%s\" }"
-                        .formatted(certificate, key)))
+        return CredentialFiles.check(
+                        load("remotes.r.ssl { enable = true, certfile = \"%s\", keyfile = \"%s\" }"
+                                .formatted(certificate, key)),
+                        any -> true)
                 .stream()
                 .map(Notice::text)
                 .collect(Collectors.joining("\n"));

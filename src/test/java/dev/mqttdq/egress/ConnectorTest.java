@@ -10,7 +10,6 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.feed.RetainedOrder;
-import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
@@ -329,7 +328,7 @@ class ConnectorTest {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
-                        SendGate.OPEN,
+                        () -> true,
                         stats -> {},
                         InstantSource.system(),
                         (stored, how) -> {},

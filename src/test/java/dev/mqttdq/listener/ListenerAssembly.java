@@ -9,12 +9,12 @@ import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.publish.ConfiguredRouting;
 import dev.mqttdq.listener.publish.Destination;
 import dev.mqttdq.listener.publish.Routing;
-import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
 import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.testkit.DefaultSettings;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import java.lang.reflect.Proxy;
@@ -47,7 +47,7 @@ public final class ListenerAssembly {
                 routing,
                 () -> PacketIds.nextRange(catalog, network.random()),
                 Limits.DEFAULT,
-                ConnectionLimit.Resources.HEAP_ONLY);
+                DefaultSettings.HEAP_ONLY);
         context = ListenerWiring.createContext(
                 queues.subscriptions(), () -> access, environment, loop, network.random(), publishBytes);
         context.sessions().usePacketIdRange(environment.packetIdRange().getAsInt());

@@ -12,6 +12,7 @@ import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.PacketIds;
 import dev.mqttdq.listener.transport.ConnectionLimit;
 import dev.mqttdq.store.catalog.Catalog;
+import dev.mqttdq.testkit.DefaultSettings;
 import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.TestBroker;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -52,7 +53,7 @@ final class ListenerFixture implements TestBroker {
     private volatile boolean queuesOn = true;
 
     private ListenerFixture(Limits limits, LongSupplier nanoTime, Listener settings) {
-        this(limits, nanoTime, settings, () -> 1, ConnectionLimit.Resources.HEAP_ONLY);
+        this(limits, nanoTime, settings, () -> 1, DefaultSettings.HEAP_ONLY);
     }
 
     private ListenerFixture(

@@ -7,7 +7,6 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
-import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
@@ -136,7 +135,7 @@ final class PublishingSite implements AutoCloseable {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
-                        SendGate.OPEN,
+                        () -> true,
                         stats -> {},
                         scheduler.clock(),
                         (stored, how) -> {},

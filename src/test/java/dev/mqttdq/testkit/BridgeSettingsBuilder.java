@@ -33,7 +33,7 @@ public final class BridgeSettingsBuilder {
     private String username = "";
     private Secret password = Secret.NONE;
     private SslSettings ssl = SslSettings.OFF;
-    private AccessSettings access = AccessSettings.DIRECT;
+    private AccessSettings access = DefaultSettings.ACCESS;
     private @Nullable Profile profile;
     private Duration connectTimeout = Duration.ofSeconds(30);
     private ProtocolVersion version = ProtocolVersion.V5;
@@ -50,7 +50,7 @@ public final class BridgeSettingsBuilder {
     private int maxInflight = 32;
     private int priority;
     private BridgeSettings.RemoteSession session = BridgeSettings.RemoteSession.CLEAN;
-    private BrokerSettings.LinkSettings link = BrokerSettings.LinkSettings.DEFAULT;
+    private BrokerSettings.LinkSettings link = DefaultSettings.LINK;
     private int maxPublishRetries = -1;
     private Duration ackTimeout = Duration.ofSeconds(30);
     private Duration hangUpTimeout = Duration.ofMinutes(5);

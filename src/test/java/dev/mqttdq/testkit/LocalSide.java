@@ -182,7 +182,7 @@ public final class LocalSide implements AutoCloseable {
         private String username = "";
         private Secret password = Secret.NONE;
         private SslSettings ssl = SslSettings.OFF;
-        private AccessSettings access = AccessSettings.DIRECT;
+        private AccessSettings access = DefaultSettings.ACCESS;
         private SourceProtocol version = SourceProtocol.V5;
         private Duration keepalive = Duration.ofSeconds(60);
         private int receiveMaximum = 1024;

@@ -7,7 +7,6 @@ import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
-import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -82,7 +81,7 @@ public final class RemoteSide implements AutoCloseable {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
-                        SendGate.OPEN,
+                        () -> true,
                         stats -> {},
                         InstantSource.system(),
                         (stored, how) -> {},

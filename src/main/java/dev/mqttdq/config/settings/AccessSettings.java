@@ -35,10 +35,6 @@ public record AccessSettings(
 
     private static final String PATH = "/(?:[A-Za-z0-9._~:@!$&'()*+,;=/?-]|%[0-9A-Fa-f]{2})*";
 
-    /** A direct TCP connection, with the credentials from the configuration. */
-    public static final AccessSettings DIRECT =
-            new AccessSettings(null, null, null, null, Transport.TCP, "/mqtt", null);
-
     /** The transport for MQTT. */
     public enum Transport {
         TCP,

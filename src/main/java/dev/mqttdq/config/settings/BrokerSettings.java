@@ -272,9 +272,6 @@ public record BrokerSettings(
             @Quiet @DefaultValue("true") boolean topicAliases,
             @Quiet @DefaultValue("true") boolean requireSiteTags) {
 
-        public static final LinkSettings DEFAULT =
-                new LinkSettings(null, Duration.ofSeconds(30), null, 0, 0, null, true, true);
-
         public boolean returnsToPrimary() {
             return !primaryRetry.isZero();
         }

@@ -23,8 +23,4 @@ public record CanarySettings(
         @Name("interval_s") @DefaultValue("300") @Min(1) Duration interval,
 
         @Name("timeout_s") @DefaultValue("30") @Min(1) @Max(45)
-        Duration timeout) {
-
-    public static final CanarySettings OFF =
-            new CanarySettings(List.of(), Duration.ofMinutes(5), Duration.ofSeconds(30));
-}
+        Duration timeout) {}

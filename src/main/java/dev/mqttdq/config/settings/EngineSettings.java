@@ -41,14 +41,6 @@ public record EngineSettings(
         @DefaultValue("32") @Min(1) @Max(256) int maxSlots,
         Kafka kafka) {
 
-    public static final EngineSettings DISK = new EngineSettings(
-            Type.DISK,
-            "mqtt-dq",
-            null,
-            Duration.ofSeconds(6),
-            32,
-            new Kafka(List.of(), 3, null, null, Map.of(), Map.of()));
-
     public enum Type {
         DISK,
         KAFKA

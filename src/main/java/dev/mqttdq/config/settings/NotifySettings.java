@@ -45,9 +45,6 @@ public record NotifySettings(
     /** Appended to the status topic for the copy of the last report. */
     public static final String REPORT_SUFFIX = "/report";
 
-    public static final NotifySettings NOBODY = new NotifySettings(
-            "mqtt-dq/${node}", List.of(), Duration.ofMinutes(1), false, null, StatePayload.DIGITS, null);
-
     public enum StatePayload {
         DIGITS,
         WORDS;

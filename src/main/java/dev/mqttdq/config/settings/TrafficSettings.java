@@ -8,7 +8,4 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param countTopics Whether every bridge counts its heaviest topics all the time. Otherwise a bridge counts only while
  *     {@code top} or the web UI asks.
  */
-public record TrafficSettings(@DefaultValue("false") boolean countTopics) {
-
-    public static final TrafficSettings ON_DEMAND = new TrafficSettings(false);
-}
+public record TrafficSettings(@DefaultValue("false") boolean countTopics) {}

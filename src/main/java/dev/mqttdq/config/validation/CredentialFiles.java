@@ -63,10 +63,6 @@ public final class CredentialFiles {
         this.mayRead = mayRead;
     }
 
-    public static List<Notice> check(Configuration configuration) {
-        return check(configuration, any -> true);
-    }
-
     /** @param mayRead receives the description of each file, which is skipped if the result is false */
     public static List<Notice> check(Configuration configuration, Predicate<String> mayRead) {
         CredentialFiles files = new CredentialFiles(configuration, mayRead);

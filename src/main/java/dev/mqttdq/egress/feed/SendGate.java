@@ -4,8 +4,6 @@ package dev.mqttdq.egress.feed;
 @FunctionalInterface
 public interface SendGate {
 
-    SendGate OPEN = () -> true;
-
     /** Whether every bridge that subscribes at the remote is ready. */
     boolean isOpen();
 

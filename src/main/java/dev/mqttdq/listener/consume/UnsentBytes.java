@@ -53,8 +53,4 @@ public final class UnsentBytes {
         }
         woken.forEach(Runnable::run);
     }
-
-    synchronized long used() {
-        return used;
-    }
 }

@@ -1,7 +1,6 @@
 package dev.mqttdq.listener.transport;
 
 import dev.mqttdq.config.settings.MessageQueuesSettings.Listener;
-import dev.mqttdq.config.value.MemoryBudget;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.IntSupplier;
@@ -45,11 +44,7 @@ public final class ConnectionLimit {
      * @param descriptors the number of file descriptors for client connections and relays together
      * @param relays the number of connections that this instance has open to peers on behalf of its consumers
      */
-    public record Resources(long heapBytes, LongSupplier descriptors, IntSupplier relays) {
-
-        public static final Resources HEAP_ONLY =
-                new Resources(MemoryBudget.OF_PROCESS.heapBytes(), () -> Integer.MAX_VALUE, () -> 0);
-    }
+    public record Resources(long heapBytes, LongSupplier descriptors, IntSupplier relays) {}
 
     private record Refusal(String warning, int setting, long atNanos) {}
 

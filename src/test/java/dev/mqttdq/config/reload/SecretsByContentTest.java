@@ -61,7 +61,7 @@ class SecretsByContentTest {
             return EffectiveConfiguration.all(configuration, configuration.variables())
                             .toString()
                     + configuration.notices()
-                    + CredentialFiles.check(configuration);
+                    + CredentialFiles.check(configuration, any -> true);
         } catch (InvalidConfigurationException e) {
             return e.getMessage() + e.problems();
         }

@@ -6,6 +6,7 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.testkit.DefaultSettings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +26,7 @@ class EngineSettingsTest {
 
     @Test
     void defaultsToDisk() {
-        assertThat(ConfigurationSources.hocon("").load().engine()).isEqualTo(EngineSettings.DISK);
+        assertThat(ConfigurationSources.hocon("").load().engine()).isEqualTo(DefaultSettings.ENGINE);
     }
 
     @Test

@@ -66,7 +66,7 @@ class CredentialFilesTest {
                 "listener { password_file = \"%s\", users { pump = \"{noop}a\", fan = \"{noop}b\" } }"
                         .formatted(passwords));
 
-        assertThat(CredentialFiles.check(ConfigurationLoader.ofFile(file, null, name -> null)))
+        assertThat(CredentialFiles.check(ConfigurationLoader.ofFile(file, null, name -> null), any -> true))
                 .singleElement()
                 .asString()
                 .contains("both list pump.");
@@ -77,7 +77,7 @@ class CredentialFilesTest {
                 directory.resolve("a.conf"),
                 "listener.ssl { certfile = \"%s\", keyfile = \"%s\", cacertfile = \"%s\", verify = verify_peer, %s }"
                         .formatted(own.certificate(), own.key(), authority.certificate(), more));
-        return CredentialFiles.check(ConfigurationLoader.ofFile(file, null, name -> null)).stream()
+        return CredentialFiles.check(ConfigurationLoader.ofFile(file, null, name -> null), any -> true).stream()
                 .map(Notice::text)
                 .toList();
     }

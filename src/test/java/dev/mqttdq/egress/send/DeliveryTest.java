@@ -10,7 +10,6 @@ import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.feed.RetainedOrder;
-import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.RemoteLinks;
@@ -85,7 +84,7 @@ class DeliveryTest {
                     new LongAdder(),
                     new LongAdder(),
                     new LongAdder(),
-                    SendGate.OPEN,
+                    () -> true,
                     stats -> {},
                     InstantSource.system(),
                     (stored, how) -> {},

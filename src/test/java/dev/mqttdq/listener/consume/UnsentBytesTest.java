@@ -18,7 +18,7 @@ class UnsentBytesTest {
         assertThat(unsent.take(60, false, waiting)).isTrue();
         assertThat(unsent.take(41, false, waiting)).isFalse();
         assertThat(unsent.take(40, false, waiting)).isTrue();
-        assertThat(unsent.used()).isEqualTo(100);
+        assertThat(unsent.take(1, false, waiting)).isFalse();
     }
 
     @Test

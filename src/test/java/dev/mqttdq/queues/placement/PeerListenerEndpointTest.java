@@ -2,7 +2,6 @@ package dev.mqttdq.queues.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.BrokerSettings.SourceProtocol;
 import dev.mqttdq.config.settings.ProfileOverrides;
@@ -11,6 +10,7 @@ import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.Secret;
 import dev.mqttdq.message.Qos;
+import dev.mqttdq.testkit.DefaultSettings;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -32,12 +32,12 @@ class PeerListenerEndpointTest {
                         "user",
                         PASSWORD,
                         new SslSettings(true, Verify.VERIFY_NONE, null, null, null, null, null, null, null),
-                        AccessSettings.DIRECT,
+                        DefaultSettings.ACCESS,
                         null,
                         ProfileOverrides.NONE,
                         Duration.ofSeconds(10),
                         0,
-                        BrokerSettings.LinkSettings.DEFAULT,
+                        DefaultSettings.LINK,
                         SourceProtocol.V5,
                         Duration.ofSeconds(10),
                         "",
