@@ -50,7 +50,7 @@ final class DiagnosticsCommand extends ServiceCommand implements Runnable {
         byte[] archive;
         List<String> parts = new ArrayList<>();
         // Read completely first, so that a failure leaves no damaged file.
-        try (InputStream response = service().open(ServiceClient.BRIDGE_API + "/diagnostics", null)) {
+        try (InputStream response = service().open(ServiceClient.BRIDGE_API + "/diagnostics")) {
             archive = response.readAllBytes();
             try (ZipInputStream zip = new ZipInputStream(new ByteArrayInputStream(archive))) {
                 for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {

@@ -31,6 +31,7 @@ import dev.mqttdq.startup.Phases;
 import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StorageException.Kind;
+import dev.mqttdq.store.StoreFutures;
 import dev.mqttdq.store.StoredMessages;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +39,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -239,9 +239,7 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         CompletableFuture<Void> created = definitions.requestCreation(settings);
         try {
             change(definitions::createRequested);
-            created.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            StoreFutures.await(created);
         } finally {
             // If the call failed before the request was processed, cancel the request, so that a later batch does not
             // create the queue after all.

@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.apache.catalina.connector.Request;
 import org.springframework.stereotype.Component;
 
 /** Validates requests and runs a bounded number of probes, one per bridge. */

@@ -63,7 +63,9 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
             return send(name, request).join();
         } catch (CompletionException e) {
             throw new ResponseStatusException(
-                    HttpStatus.SERVICE_UNAVAILABLE, "The " + kind + " owner is unreachable: " + reason(e), e);
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    "The " + kind + " owner is unreachable: " + PeerException.deepest(e),
+                    e);
         }
     }
 
@@ -75,9 +77,5 @@ abstract class OwnerRouting implements HandlerInterceptor, WebMvcConfigurer {
     static @Nullable String pathVariable(HttpServletRequest request, String variable) {
         Map<?, ?> variables = (Map<?, ?>) request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE);
         return variables != null && variables.get(variable) instanceof String value ? value : null;
-    }
-
-    static String reason(CompletionException failure) {
-        return PeerException.deepest(failure);
     }
 }

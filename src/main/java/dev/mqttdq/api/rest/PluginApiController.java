@@ -14,6 +14,7 @@ import dev.mqttdq.cluster.view.ClusterViews;
 import dev.mqttdq.cluster.view.LocalNode;
 import dev.mqttdq.cluster.view.NodeCodec;
 import dev.mqttdq.config.ConfigurationState;
+import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ClusterStatus;
 import dev.mqttdq.response.QueueProblem;
 import dev.mqttdq.response.StatusResponse;
@@ -76,9 +77,9 @@ class PluginApiController {
     private final ClusterViews views;
     private final ConfigurationStates configurations;
     private final LocalNode node;
-    private final QueueRouting queues;
+    private final MessageQueues queues;
 
-    PluginApiController(ClusterViews views, ConfigurationStates configurations, LocalNode node, QueueRouting queues) {
+    PluginApiController(ClusterViews views, ConfigurationStates configurations, LocalNode node, MessageQueues queues) {
         this.views = views;
         this.configurations = configurations;
         this.node = node;
@@ -168,7 +169,7 @@ class PluginApiController {
     }
 
     private List<QueueProblem> ownQueueProblems() {
-        return QueueProblem.mostSerious(queues.own().stream()
+        return QueueProblem.mostSerious(queues.queues().stream()
                 .flatMap(queue -> queue.stats().asProblemOf(queue.definition().name()).stream()));
     }
 

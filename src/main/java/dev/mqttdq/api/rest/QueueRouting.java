@@ -3,6 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.Paging;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.cluster.view.LocalNode;
+import dev.mqttdq.cluster.view.PeerException;
 import dev.mqttdq.cluster.view.QueueNode;
 import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.queues.MessageQueues;
@@ -115,11 +116,6 @@ public class QueueRouting extends OwnerRouting {
         return get(queue, PluginApi.ROOT + path, request);
     }
 
-    /** The queues that this instance owns, and those without an owner, because peers learn of a lost lease later. */
-    List<QueueView> own() {
-        return queues.queues();
-    }
-
     @Override
     public boolean isHere(String queue, HttpServletRequest request) {
         Owner owner = instances.ownerOf(queue);
@@ -179,7 +175,7 @@ public class QueueRouting extends OwnerRouting {
                             "returned an error: " + part.path("message").asString("")));
                 }
             } catch (CompletionException e) {
-                failed.add(new FailedNode(other.getKey(), reason(e)));
+                failed.add(new FailedNode(other.getKey(), PeerException.deepest(e)));
             }
         }
         // During a takeover several instances list a queue. Only its owner names a node, and without one, only its

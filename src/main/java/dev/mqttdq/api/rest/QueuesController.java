@@ -130,7 +130,7 @@ class QueuesController {
         requireEnabled();
         Map<String, CompletableFuture<Response>> others = routing.ofOthers(request, new byte[0]);
         long free = freeBytes();
-        return polled.answer(QueueRouting.list(page, routing.own(), queue -> tree(queue, free), others));
+        return polled.answer(QueueRouting.list(page, queues.queues(), queue -> tree(queue, free), others));
     }
 
     @PostMapping({QUEUES, QUEUES_TOO})

@@ -104,7 +104,7 @@ final class ExportCommand implements Runnable {
         boolean ended = false;
         // This charset passes every byte through.
         try (BufferedReader lines =
-                new BufferedReader(new InputStreamReader(service.open(path, null), StandardCharsets.ISO_8859_1))) {
+                new BufferedReader(new InputStreamReader(service.open(path), StandardCharsets.ISO_8859_1))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 ended = line.isEmpty();
                 if (!ended) {

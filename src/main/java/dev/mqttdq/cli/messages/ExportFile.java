@@ -1,5 +1,6 @@
 package dev.mqttdq.cli.messages;
 
+import dev.mqttdq.file.Disk;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.FileInputStream;
@@ -58,14 +59,8 @@ final class ExportFile {
             Files.deleteIfExists(partial);
         }
         // FAT keeps a file's size in its directory entry, so the file is synced again under its new name.
-        sync(file);
-        sync(directory);
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path)) {
-            channel.force(true);
-        }
+        Disk.REAL.force(file);
+        Disk.REAL.sync(directory);
     }
 
     static InputStream read(Path file) throws IOException {

@@ -178,11 +178,10 @@ public final class ServiceClient {
         }
     }
 
-    /** Sends a POST if there is a body, otherwise a GET. */
-    public InputStream open(String path, @Nullable String body) {
+    /** The response to a GET, as a stream. */
+    public InputStream open(String path) {
         try {
-            return connect(body == null ? "GET" : "POST", path, Body.ofJson(body))
-                    .getInputStream();
+            return connect("GET", path, null).getInputStream();
         } catch (IOException e) {
             throw unreachable(e);
         }

@@ -274,7 +274,7 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
     }
 
     /** Polls the peers now. */
-    @EventListener(ConfigurationChangedEvent.class)
+    @EventListener({WebServerInitializedEvent.class, ConfigurationChangedEvent.class})
     public void refresh() {
         loop.execute(polling::runSoon);
     }
@@ -327,11 +327,6 @@ public final class SharedQueuePeers implements Instances, AutoCloseable {
 
     private void notifyListeners() {
         listeners.forEach(Runnable::run);
-    }
-
-    @EventListener(WebServerInitializedEvent.class)
-    void serverStarted() {
-        refresh();
     }
 
     @Override

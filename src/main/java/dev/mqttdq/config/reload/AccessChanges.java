@@ -68,11 +68,6 @@ public record AccessChanges(
                 added, changed, widened(before, after), notices, permissions.gained(), permissions.lost());
     }
 
-    /** Warns of the users who leave {@code listener.users}, but are in the password file. */
-    static Optional<Notice> remainingLogins(Configuration before, Configuration after) {
-        return remainingLogins(before, after, List.of());
-    }
-
     /** @param requested the users whom a patch removes, whether {@code listener.users} has them or not */
     public static Optional<Notice> remainingLogins(Configuration before, Configuration after, List<String> requested) {
         Listener former = before.queues().listener();

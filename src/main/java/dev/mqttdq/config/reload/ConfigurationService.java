@@ -421,7 +421,7 @@ public final class ConfigurationService
         renameMistakes(loaded).forEach(Notice::log);
         properties.update(state().next(loaded, new Reload(now, Reload.Outcome.APPLIED, List.of())));
         log.info("configuration generation {}: {}", state().generation(), diff);
-        AccessChanges.remainingLogins(before, loaded).ifPresent(Notice::log);
+        AccessChanges.remainingLogins(before, loaded, List.of()).ifPresent(Notice::log);
         loaded.notices().forEach(Notice::log);
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         loaded.resolvedServers().stream()
