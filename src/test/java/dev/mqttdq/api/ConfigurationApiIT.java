@@ -97,6 +97,18 @@ class ConfigurationApiIT {
     }
 
     @Test
+    void yamlForAHoconFileNeedsItsContentType() throws Exception {
+        String yaml = "local:\n  keepalive_s: 31\n";
+
+        HttpResponse<String> unnamed = put("?dry_run=true&merge=true", yaml, "Content-Type", "text/plain");
+        HttpResponse<String> named = put("?dry_run=true&merge=true", yaml, "Content-Type", "application/yaml");
+
+        assertThat(unnamed.statusCode()).isEqualTo(400);
+        assertThat(unnamed.body()).contains("read as HOCON", "application/yaml");
+        assertThat(named.statusCode()).as(named.body()).isEqualTo(200);
+    }
+
+    @Test
     void rejectionListsEveryProblem() throws Exception {
         String before = Files.readString(file);
 
