@@ -413,9 +413,9 @@ final class Bridge implements RunningUnit {
                 unbatcher.resend(letter.message(), listener);
             } else if (letter.reason() == DropReason.CLOCK_STEP) {
                 // With its old stamp, it would expire again.
-                append(letter.arrivingNow(context.messageClock()), Origin.RESENT.key(), listener);
+                append(letter.arrivingNow(context.messageClock()), Origin.Resent.KEY, listener);
             } else {
-                append(letter.message(), Origin.RESENT.key(), listener);
+                append(letter.message(), Origin.Resent.KEY, listener);
             }
         });
     }

@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Origin {
 
-    Origin RECEIVED = new Received(null);
-    Resent RESENT = new Resent();
-
     /** The key that stores this origin. */
     @Nullable
     String key();
@@ -29,14 +26,14 @@ public sealed interface Origin {
         return this instanceof Resent || this instanceof Replayed;
     }
 
-    /** Reverses {@link #key}. Any other key counts as {@link #RECEIVED}, because a message queue's key is any text. */
+    /** Reverses {@link #key}. Any other key counts as {@link Received}, because a message queue's key is any text. */
     static Origin of(@Nullable String storedKey) {
         String key = StreamKeys.withoutStream(storedKey);
         if (key == null) {
-            return RECEIVED;
+            return Received.PLAIN;
         }
-        if (key.equals(RESENT.key())) {
-            return RESENT;
+        if (key.equals(Resent.KEY)) {
+            return new Resent();
         }
         if (key.startsWith(Restored.PREFIX)) {
             return new Restored(key.substring(Restored.PREFIX.length()));
@@ -48,13 +45,13 @@ public sealed interface Origin {
             if (key.startsWith(Received.PREFIX)) {
                 String[] fields = key.substring(Received.PREFIX.length()).split(" ", 3);
                 return fields.length < 3
-                        ? RECEIVED
+                        ? Received.PLAIN
                         : new Received(new Moment(
                                 Integer.parseInt(fields[0]), Long.parseLong(fields[1]), Long.parseLong(fields[2])));
             }
-            return RECEIVED;
+            return Received.PLAIN;
         } catch (NumberFormatException keyOfQueue) {
-            return RECEIVED;
+            return Received.PLAIN;
         }
     }
 
@@ -65,6 +62,7 @@ public sealed interface Origin {
      */
     record Received(@Nullable Moment since) implements Origin {
         private static final String PREFIX = "since ";
+        private static final Received PLAIN = new Received(null);
 
         @Override
         public @Nullable String key() {
@@ -76,9 +74,11 @@ public sealed interface Origin {
 
     /** A dead letter that was sent again. Under {@code keep = latest}, it must not replace a newer value. */
     record Resent() implements Origin {
+        public static final String KEY = "resent";
+
         @Override
         public String key() {
-            return "resent";
+            return KEY;
         }
     }
 

@@ -13,7 +13,7 @@ class OriginTest {
 
     private static final Map<String, Origin> STORED = Map.of(
             "since -7 81234 1768471200000", new Origin.Received(new Moment(-7, 81234, 1768471200000L)),
-            "resent", Origin.RESENT,
+            "resent", new Origin.Resent(),
             "restored 12 3", new Origin.Restored("12 3"),
             "replayed 1768471200000", new Origin.Replayed(1768471200000L));
 
@@ -34,6 +34,6 @@ class OriginTest {
     @NullSource
     @ValueSource(strings = {"", "\0stream", "pump-1", "replayed twice", "since 1", "since a b c", "since 1 2 3 4"})
     void anyOtherKeyIsThatOfAReceivedMessage(String key) {
-        assertThat(Origin.of(key)).isEqualTo(Origin.RECEIVED);
+        assertThat(Origin.of(key)).isEqualTo(new Origin.Received(null));
     }
 }

@@ -211,7 +211,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             newSessionsAtRemote = lost;
             // MQTT 3.1.1 hides which live messages were retained, so after a gap a copy may be newer than any of them.
             ingress.requestRetained(
-                    new RetainedReplay.Request(key(), afterGap ? Origin.RESENT.key() : key(), includeOwn));
+                    new RetainedReplay.Request(key(), afterGap ? Origin.Resent.KEY : key(), includeOwn));
         }
     }
 

@@ -119,13 +119,13 @@ class LatestOfBridgeTest {
                 new PartitionSettings(1 << 20, 1 << 30, true, PartitionSettings.Use.LATEST_OF_BRIDGE, QueueLimits.NONE);
         try (QueueFixture queue = QueueFixture.open(directory, latest)) {
             queue.append("newer");
-            queue.appendKeyed(Origin.RESENT.key(), "stale");
+            queue.appendKeyed(Origin.Resent.KEY, "stale");
             List<StoredMessage> due = queue.takeAll();
             assertThat(due).extracting(QueueFixture::text).containsExactly("newer");
 
             queue.publish(due);
-            queue.appendKeyed(Origin.RESENT.key(), "first");
-            queue.appendKeyed(Origin.RESENT.key(), "second");
+            queue.appendKeyed(Origin.Resent.KEY, "first");
+            queue.appendKeyed(Origin.Resent.KEY, "second");
             assertThat(queue.takeAll()).extracting(QueueFixture::text).containsExactly("second");
         }
     }
