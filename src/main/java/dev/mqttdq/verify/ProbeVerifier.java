@@ -93,7 +93,8 @@ final class ProbeVerifier implements Verifier {
                     "Bridge %s unpacks batches. Choose the topic of a message inside one, such as '%s/test'"
                             .formatted(bridge.name(), Printable.of(String.valueOf(route.batchTopic()))));
         }
-        // The probe has an internal account, which the users and rules do not restrict.
+        // Check separately whether devices can publish to this bridge. The probe would not notice if they cannot,
+        // because it uses an internal account, which the listener's users and rules do not restrict.
         Optional<String> obstacle = PublishAccess.obstacle(configuration, bridge);
         if (obstacle.isPresent()) {
             return new Verification(

@@ -27,7 +27,10 @@ public interface Verifier {
         private static final int MAX_COUNT = 1_000;
         private static final int MAX_FIRST_HOP_COUNT = 50_000;
 
-        /** Leaves time to respond within the minute after which the HTTP server closes a connection. */
+        /**
+         * The longest timeout. It leaves time to respond within the minute after which the HTTP server closes a
+         * connection.
+         */
         private static final int MAX_SECONDS = 45;
 
         public Request {
