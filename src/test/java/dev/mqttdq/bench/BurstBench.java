@@ -93,7 +93,7 @@ final class BurstBench {
         /** Returns the seconds until all are stored. The broker gets them first, so that only the store is measured. */
         double store(Path payloads, int messages) throws Exception {
             service.freeze();
-            ClientsBench.awaitSuccess(ClientsBench.client("mosquitto_pub", local, "-t", "devices/7", "-l")
+            Processes.awaitSuccess(Processes.client("mosquitto_pub", local, "-t", "devices/7", "-l")
                     .redirectInput(payloads.toFile())
                     .start());
             published += messages;

@@ -2,152 +2,203 @@ package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.CertificateAuthority;
+import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.ServiceProcess;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures each {@link Launch} beside mosquitto's own bridge, with {@code mosquitto_pub} and {@code mosquitto_sub} as
- * the clients. The bridges take turns, and each ratio is computed within a turn. Prints a table in Markdown.
+ * Measures live traffic, storing and draining beside mosquitto's own bridge, with payloads of several sizes on 100
+ * topics. The bridges take turns, and each ratio is computed within a turn. Prints tables in Markdown.
  *
- * <p>Arguments: the number of measured turns (5), and the launches (those of this build).
+ * <p>Arguments: the number of measured turns (3), then any launches (IMAGE) and the names of loads (all). The load
+ * {@code slow} measures the cost and the delay of 50 messages a second.
  */
 final class ClientsBench {
 
-    /** mosquitto_pub exits too early once its packet IDs wrap. */
-    private static final int MESSAGES = Scale.of(50_000, 1_000);
+    private record Load(String name, int bytes, int qos, boolean tls, int messages) {}
 
-    private static final int PAYLOAD_BYTES = 256;
-    private static final int WARM_UP_TURNS = Scale.of(3, 1);
+    private static final List<Load> LOADS = List.of(
+            new Load("256", 256, 1, false, 50_000),
+            new Load("256-qos0", 256, 0, false, 100_000),
+            new Load("256-qos2", 256, 2, false, 20_000),
+            new Load("2k", 2_048, 1, false, 30_000),
+            new Load("16k", 16_384, 1, false, 10_000),
+            new Load("300k", 300_000, 1, false, 800),
+            new Load("256-tls", 256, 1, true, 50_000),
+            new Load("16k-tls", 16_384, 1, true, 10_000));
 
-    /** The turns, including the warm-up, whose processor time is reported. */
-    private static final int FIRST_TURNS = Scale.of(5, 1);
+    private static final Load SLOW = new Load("slow", 256, 1, false, Scale.of(1_500, 50));
+    private static final int SLOW_PER_SECOND = 50;
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    /** A gateway runs for weeks, so its code is compiled. This many messages take 17 minutes at the slow rate. */
+    private static final Load SLOW_WARM_UP = new Load("slow", 256, 1, false, Scale.of(50_000, 200));
+
+    private static final int WARM_UP_PER_SECOND = 500;
+    private static final int WARM_UP_TURNS = Scale.of(2, 0);
+
+    /** In messages per second. A bridge of mosquitto keeps no QoS 0 message, so that has only a live rate. */
+    private record Rates(double live, double storing, double draining) {}
+
+    /** @param seconds from the first arrival to the last, so that the back-off before a reconnect does not count */
+    private record Arrivals(double seconds, double medianMillis, double p99Millis) {}
 
     private final Path directory;
-    private final Path payloads;
+    private final int turns;
+    private final List<Launch> launches;
+    private final Path client;
+    private final CertificateAuthority authority;
+    private final KeyPairFiles certificate;
+    private final List<Subject> subjects = new ArrayList<>();
 
-    /** In messages per second. */
-    private record Rates(double live, double draining) {}
-
-    private ClientsBench(Path directory) throws IOException {
+    private ClientsBench(Path directory, int turns, List<Launch> launches) throws Exception {
         this.directory = directory;
-        payloads = Files.write(directory.resolve("payloads"), Collections.nCopies(MESSAGES, "x".repeat(PAYLOAD_BYTES)));
+        this.turns = turns;
+        this.launches = launches;
+        client = directory.resolve("load");
+        if (!Programs.succeeds("gcc", "-O2", "-o", client.toString(), "src/test/c/load.c", "-lmosquitto")) {
+            throw new IOException("gcc cannot compile src/test/c/load.c; it needs libmosquitto-dev");
+        }
+        authority = CertificateAuthority.create(directory, "ca");
+        certificate = authority.issue(CertificateAuthority.KeyFormat.PKCS8, "127.0.0.1");
     }
 
     public static void main(String[] args) throws Exception {
-        int turns = args.length > 0 ? Integer.parseInt(args[0]) : 5;
-        List<Launch> launches = Launch.parse(args, 1, Launch.CURRENT);
+        int turns = args.length > 0 ? Integer.parseInt(args[0]) : 3;
+        String[] launchNames =
+                Stream.of(args).filter(word -> word.matches("[A-Z_]+")).toArray(String[]::new);
+        List<String> names =
+                Stream.of(args).skip(1).filter(word -> !word.matches("[A-Z_]+")).toList();
         Path directory = Files.createTempDirectory("clients-bench");
+        ClientsBench bench = new ClientsBench(directory, turns, Launch.parse(launchNames, 0, List.of(Launch.IMAGE)));
         try {
-            new ClientsBench(directory).run(turns, launches);
+            bench.printRates(LOADS.stream()
+                    .filter(load -> names.isEmpty() || names.contains(load.name))
+                    .toList());
+            if (names.isEmpty() || names.contains(SLOW.name)) {
+                bench.printSlow();
+            }
         } finally {
+            bench.subjects.forEach(Subject::close);
             FileSystemUtils.deleteRecursively(directory);
         }
     }
 
-    private void run(int turns, List<Launch> launches) throws Exception {
-        List<Subject> subjects = new ArrayList<>();
-        try {
-            subjects.add(new MosquittoBridge());
-            for (Launch launch : launches) {
-                subjects.add(new Service(launch));
+    /** The first subject is the peer. */
+    private void startSubjects(boolean tls) throws IOException {
+        subjects.forEach(Subject::close);
+        subjects.clear();
+        subjects.add(new MosquittoBridge(tls));
+        for (Launch launch : launches) {
+            subjects.add(new Service(launch, tls));
+        }
+    }
+
+    private void printRates(List<Load> loads) throws Exception {
+        System.out.println("| Load | Bridge | Live, messages/s | Ratio | Storing | Ratio | Draining | Ratio |");
+        System.out.println("|---|---|---:|---:|---:|---:|---:|---:|");
+        for (Load full : loads) {
+            Load load = new Load(full.name, full.bytes, full.qos, full.tls, Scale.of(full.messages, 100));
+            if (subjects.isEmpty() || subjects.get(0).tls != load.tls) {
+                startSubjects(load.tls);
             }
-            int firstTurns = Math.min(FIRST_TURNS, WARM_UP_TURNS + turns);
-            subjects.forEach(subject -> subject.atStart = processorTime(subject.pid()));
+            Payloads.write(directory.resolve("payloads"), load.bytes);
+            subjects.forEach(subject -> subject.turns.clear());
             for (int turn = -WARM_UP_TURNS; turn < turns; turn++) {
                 for (Subject subject : subjects) {
-                    Rates rates = new Rates(subject.live(), subject.draining());
-                    System.err.printf("%d %s: %s%n", turn, subject.title, rates);
-                    if (turn + WARM_UP_TURNS < firstTurns) {
-                        subject.inFirstTurns = processorTime(subject.pid()).minus(subject.atStart);
-                    }
+                    Rates rates = subject.measure(load);
+                    System.err.printf("%d %s %s: %s%n", turn, load.name, subject.title, rates);
                     if (turn >= 0) {
                         subject.turns.add(rates);
                     }
                 }
             }
-            System.out.printf(
-                    "| Bridge | Live, messages/s | Ratio | Draining, messages/s | Ratio | Processor time for the first %,d, s |%n|---|---:|---:|---:|---:|---:|%n",
-                    2 * MESSAGES * firstTurns);
             subjects.forEach(subject -> System.out.printf(
-                    "| %s | %s | %s | %.1f |%n",
+                    "| %s | %s | %s | %s | %s |%n",
+                    load.name,
                     subject.title,
-                    cells(subject, subjects.get(0), Rates::live),
-                    cells(subject, subjects.get(0), Rates::draining),
-                    subject.inFirstTurns.toMillis() / 1e3));
-        } finally {
-            subjects.forEach(Subject::close);
+                    cells(subject, Rates::live),
+                    cells(subject, Rates::storing),
+                    cells(subject, Rates::draining)));
         }
     }
 
     /** The median rate, and the median and range of its ratio to the peer. */
-    private static String cells(Subject subject, Subject peer, ToDoubleFunction<Rates> phase) {
+    private String cells(Subject subject, ToDoubleFunction<Rates> phase) {
         double[] rates = subject.turns.stream().mapToDouble(phase).toArray();
-        double[] ratios = IntStream.range(0, rates.length)
-                .mapToDouble(turn -> rates[turn] / phase.applyAsDouble(peer.turns.get(turn)))
+        double[] ratios = IntStream.range(0, turns)
+                .mapToDouble(turn ->
+                        rates[turn] / phase.applyAsDouble(subjects.get(0).turns.get(turn)))
                 .sorted()
                 .toArray();
-        double median = subject.turns.stream().mapToDouble(phase).sorted().toArray()[rates.length / 2];
-        return subject == peer
-                ? "%,.0f |".formatted(median)
-                : "%,.0f | %.2f (%.2f–%.2f)"
-                        .formatted(median, ratios[ratios.length / 2], ratios[0], ratios[ratios.length - 1]);
+        Arrays.sort(rates);
+        if (Double.isNaN(rates[0])) {
+            return "|";
+        }
+        if (subject.equals(subjects.get(0))) {
+            return "%,.0f |".formatted(rates[turns / 2]);
+        }
+        return "%,.0f | %.2f (%.2f–%.2f)".formatted(rates[turns / 2], ratios[turns / 2], ratios[0], ratios[turns - 1]);
     }
 
-    static Duration processorTime(long pid) {
-        return ProcessHandle.of(pid)
-                .flatMap(process -> process.info().totalCpuDuration())
-                .orElseThrow();
-    }
-
-    static ProcessBuilder client(String program, Mosquitto broker, String... arguments) {
-        List<String> line = new ArrayList<>(List.of(program, "-p", Integer.toString(broker.port()), "-q", "1"));
-        line.addAll(List.of(arguments));
-        return new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT);
-    }
-
-    /** The retained message shows that the subscription exists. */
-    static Process subscribe(Mosquitto remote, int messages, Path arrivals) throws Exception {
-        awaitSuccess(client("mosquitto_pub", remote, "-t", "fwd/ready", "-r", "-m", "1")
-                .start());
-        Process subscriber = client(
-                        "mosquitto_sub", remote, "-t", "fwd/#", "-F", "%U", "-C", Integer.toString(messages + 1))
-                .redirectOutput(arrivals.toFile())
-                .start();
-        await().atMost(PATIENCE).until(() -> Files.size(arrivals) > 0);
-        return subscriber;
-    }
-
-    static void awaitSuccess(Process process) throws IOException, InterruptedException {
-        if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
-            process.destroyForcibly();
-            throw new IOException("a mosquitto client failed or timed out");
+    /** It starts new processes, because a heap that has grown under load would flatter the result. */
+    private void printSlow() throws Exception {
+        startSubjects(false);
+        Payloads.write(directory.resolve("payloads"), SLOW.bytes);
+        System.out.printf("%n| At %d messages/s | Processor time, µs/message |", SLOW_PER_SECOND);
+        System.out.println(" Median delay, ms | 99th percentile, ms |\n|---|---:|---:|---:|");
+        for (Subject subject : subjects) {
+            if (subject instanceof Service) {
+                subject.live(SLOW_WARM_UP, WARM_UP_PER_SECOND);
+                subject.live(SLOW, SLOW_PER_SECOND);
+            }
+            Duration before = Processes.processorTime(subject.pid());
+            Arrivals arrivals = subject.live(SLOW, SLOW_PER_SECOND);
+            double micros = Processes.processorTime(subject.pid()).minus(before).toNanos() / 1e3 / SLOW.messages;
+            System.out.printf(
+                    "| %s | %,.0f | %.2f | %.2f |%n", subject.title, micros, arrivals.medianMillis, arrivals.p99Millis);
         }
     }
 
-    /** One bridge with its two brokers. */
+    private Process startClient(Object... arguments) throws IOException {
+        List<String> line = Stream.concat(Stream.of(client), Stream.of(arguments))
+                .map(String::valueOf)
+                .toList();
+        return new ProcessBuilder(line)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    /** One bridge with its two brokers. Only the bridge's connection to the remote uses TLS. */
     private abstract class Subject {
         final String title;
-        final Mosquitto remote = BridgeBench.broker();
+        final boolean tls;
         final List<Rates> turns = new ArrayList<>();
-        Duration atStart = Duration.ZERO;
-        Duration inFirstTurns = Duration.ZERO;
-        private final Path arrivals = directory.resolve("arrivals");
+        final Mosquitto remote = Mosquitto.builder()
+                .maxInflight(1_000)
+                .lines("log_type none", "max_queued_messages 1000000")
+                .tls(certificate)
+                .build();
+        long published;
 
-        Subject(String title) {
+        Subject(String title, boolean tls) {
             this.title = title;
+            this.tls = tls;
+            remote.start();
         }
 
         abstract Mosquitto local();
@@ -156,44 +207,65 @@ final class ClientsBench {
 
         abstract void awaitStored();
 
-        abstract void freeze();
+        abstract void setFrozen(boolean frozen);
 
-        abstract void thaw();
+        String remoteAddress() {
+            return "127.0.0.1:" + (tls ? remote.tlsPort() : remote.port());
+        }
 
         void close() {
             local().close();
             remote.close();
         }
 
-        double live() throws Exception {
-            Process subscriber = subscribe(remote, MESSAGES, arrivals);
-            publish();
-            return rate(subscriber);
-        }
-
-        double draining() throws Exception {
+        Rates measure(Load load) throws Exception {
+            double live = load.messages / live(load, 0).seconds;
+            if (load.qos == 0) {
+                return new Rates(live, Double.NaN, Double.NaN);
+            }
             remote.stop();
-            publish();
+            long began = System.nanoTime();
+            publish(load, 0);
             awaitStored();
+            double storing = load.messages * 1e9 / (System.nanoTime() - began);
+
             // The remote keeps nothing, so the subscriber must connect before the bridge does.
-            freeze();
+            setFrozen(true);
             remote.start();
-            Process subscriber = subscribe(remote, MESSAGES, arrivals);
-            thaw();
-            return rate(subscriber);
+            Process subscriber = subscribe(load);
+            setFrozen(false);
+            return new Rates(live, storing, load.messages / arrivals(subscriber).seconds);
         }
 
-        private void publish() throws Exception {
-            awaitSuccess(client("mosquitto_pub", local(), "-t", "devices/7", "-l")
-                    .redirectInput(payloads.toFile())
-                    .start());
+        Arrivals live(Load load, int perSecond) throws Exception {
+            Process subscriber = subscribe(load);
+            publish(load, perSecond);
+            return arrivals(subscriber);
         }
 
-        /** From the first message to the last, so that the back-off before a reconnect does not count. */
-        private double rate(Process subscriber) throws Exception {
-            awaitSuccess(subscriber);
-            List<String> seconds = Files.readAllLines(arrivals);
-            return MESSAGES / (Double.parseDouble(seconds.get(MESSAGES)) - Double.parseDouble(seconds.get(1)));
+        private void publish(Load load, int perSecond) throws Exception {
+            Path payloads = directory.resolve("payloads");
+            Processes.awaitSuccess(
+                    startClient("pub", local().port(), load.qos, load.messages, payloads, load.bytes, perSecond));
+            published += load.messages;
+        }
+
+        private Process subscribe(Load load) throws IOException {
+            Process subscriber = startClient("sub", remote.port(), load.qos, load.messages);
+            if (!"ready".equals(subscriber.inputReader(StandardCharsets.UTF_8).readLine())) {
+                throw new IOException("the subscriber has failed");
+            }
+            return subscriber;
+        }
+
+        private Arrivals arrivals(Process subscriber) throws Exception {
+            Processes.awaitSuccess(subscriber);
+            try (BufferedReader output = subscriber.inputReader(StandardCharsets.UTF_8)) {
+                double[] values = Stream.of(output.readLine().split(" "))
+                        .mapToDouble(Double::parseDouble)
+                        .toArray();
+                return new Arrivals(values[0], values[1], values[2]);
+            }
         }
     }
 
@@ -201,13 +273,14 @@ final class ClientsBench {
         private final Mosquitto local = LinkBench.broker(
                 1_000,
                 "connection c",
-                "address " + remote.address(),
-                "topic devices/# out 1 \"\" fwd/",
+                "address " + remoteAddress(),
+                tls ? "bridge_cafile " + authority.certificate() : "",
+                "topic devices/# out 2 \"\" fwd/",
                 "cleansession false",
                 "restart_timeout 1 1");
 
-        MosquittoBridge() {
-            super("mosquitto, in memory");
+        MosquittoBridge(boolean tls) {
+            super("mosquitto, in memory", tls);
         }
 
         @Override
@@ -225,25 +298,26 @@ final class ClientsBench {
         void awaitStored() {}
 
         @Override
-        void freeze() {
-            local.freeze();
-        }
-
-        @Override
-        void thaw() {
-            local.thaw();
+        void setFrozen(boolean frozen) {
+            if (frozen) {
+                local.freeze();
+            } else {
+                local.thaw();
+            }
         }
     }
 
     private final class Service extends Subject {
         private final Mosquitto local = BridgeBench.broker();
         private final ServiceProcess service;
-        private long published;
 
-        Service(Launch launch) throws IOException {
-            super(launch.title);
-            service = launch.applyTo(ServiceProcess.builder("clients-" + launch, directory.resolve(launch.name())))
-                    .config(BridgeBench.CONFIG.formatted(local.address(), remote.address(), "v5")
+        Service(Launch launch, boolean tls) throws IOException {
+            super(launch.title, tls);
+            String ssl = "remotes.far.ssl { enable = true, cacertfile = \"" + authority.certificate() + "\" }\n";
+            Path data = Files.createTempDirectory(directory, launch.name());
+            service = launch.applyTo(ServiceProcess.builder("clients-" + launch, data))
+                    .config(BridgeBench.CONFIG.formatted(local.address(), remoteAddress(), "v5")
+                            + (tls ? ssl : "")
                             + "remotes.far.max_reconnect_delay_s = 1")
                     .start()
                     .awaitReady();
@@ -260,21 +334,21 @@ final class ClientsBench {
             return service.pid();
         }
 
-        /** A turn publishes twice. */
         @Override
         void awaitStored() {
-            published += 2L * MESSAGES;
-            service.status().await("bench", stats -> stats.enqueue() >= published);
+            await().atMost(Processes.PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(25))
+                    .until(() -> service.status().bridge("bench").enqueue() >= published);
         }
 
         @Override
-        void freeze() {
-            service.freeze();
-        }
-
-        @Override
-        void thaw() {
-            service.thaw();
+        void setFrozen(boolean frozen) {
+            if (frozen) {
+                service.freeze();
+            } else {
+                service.thaw();
+            }
         }
 
         @Override

@@ -109,10 +109,10 @@ final class DirectBench {
 
     private double rate(int port, int publishers, int window) throws Exception {
         try (PublisherSwarm swarm = new PublisherSwarm(port, publishers)) {
-            Process subscriber = ClientsBench.subscribe(remote, MESSAGES, directory.resolve("arrivals"));
+            Process subscriber = Processes.subscribe(remote, MESSAGES, directory.resolve("arrivals"));
             long start = System.nanoTime();
             swarm.publish(MESSAGES / publishers, window);
-            ClientsBench.awaitSuccess(subscriber);
+            Processes.awaitSuccess(subscriber);
             return MESSAGES * 1e9 / (System.nanoTime() - start);
         }
     }

@@ -125,7 +125,7 @@ public final class LoginBench {
     }
 
     private static double processorSeconds(ServiceProcess service) {
-        return ClientsBench.processorTime(service.pid()).toMillis() / 1e3;
+        return Processes.processorTime(service.pid()).toMillis() / 1e3;
     }
 
     private static double pubackMillis(WireClient client) {

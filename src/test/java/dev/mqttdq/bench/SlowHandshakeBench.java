@@ -41,7 +41,7 @@ final class SlowHandshakeBench {
                     IntStream.rangeClosed(1, count)
                             .mapToObj(device -> "d" + device + ":" + LoginSwarm.PASSWORD)
                             .toList());
-            ClientsBench.awaitSuccess(new ProcessBuilder("mosquitto_passwd", "-U", passwords.toString())
+            Processes.awaitSuccess(new ProcessBuilder("mosquitto_passwd", "-U", passwords.toString())
                     .inheritIO()
                     .start());
             System.out.println(
@@ -79,7 +79,7 @@ final class SlowHandshakeBench {
 
     private static String measure(String title, int port, long pid, LoginSwarm.Devices devices)
             throws InterruptedException {
-        Duration before = ClientsBench.processorTime(pid);
+        Duration before = Processes.processorTime(pid);
         long start = System.nanoTime();
         try (LoginSwarm swarm = new LoginSwarm(port, devices)) {
             swarm.start(devices.count());
@@ -92,7 +92,7 @@ final class SlowHandshakeBench {
                             swarm.connected.get(),
                             swarm.attempts.get(),
                             (System.nanoTime() - start) / 1e9,
-                            ClientsBench.processorTime(pid).minus(before).toMillis() / 1e3);
+                            Processes.processorTime(pid).minus(before).toMillis() / 1e3);
         }
     }
 }
