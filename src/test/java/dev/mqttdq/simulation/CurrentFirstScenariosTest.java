@@ -226,6 +226,21 @@ class CurrentFirstScenariosTest {
         assertThat(numbers("a/#").stream().distinct()).hasSize(published);
     }
 
+    @Test
+    void aStreamOfNewPoisonMessagesDoesNotStopTheHistory() {
+        useSlowLink();
+        hangUpOn("a/poison");
+        collectBacklog(LIVE_FIRST + "bridges.up.pool_size = 1");
+        reconnect();
+
+        for (int tenth = 0; tenth < 3_000; tenth++) {
+            site.local.publish("a/poison", "-1");
+            site.run(ofMillis(100));
+        }
+
+        assertThat(numbers("a/#").stream().distinct()).hasSize(published);
+    }
+
     /** While a partition has suspects, all messages of its connection are sent one at a time. */
     @Test
     void suspectsOfTheHistoryDoNotWaitForAStreamOfNewTopics() {
