@@ -171,9 +171,13 @@ final class Liveness {
         return isSingle ? topic -> topic.startsWith(message.route + "/") : message.topic::equals;
     }
 
-    /** The wait counts connected time, so short connections prolong it. The topic must still be retried. */
+    /**
+     * The wait counts connected time, so short connections prolong it. The bridge must still probe for the subscriber,
+     * for which its waiting topics take turns.
+     */
     private boolean waitsForSubscriber(Message message, long sinceNanos) {
-        if (!ledger.lackedSubscriber(waitingWith(message), sinceNanos)) {
+        if (!ledger.lackedSubscriber(waitingWith(message), startNanos)
+                || !ledger.lackedSubscriber(topic -> topic.startsWith(message.route + "/"), sinceNanos)) {
             return false;
         }
         Duration wait = subscriberWait(world.scenario.bridge(message.route));
