@@ -23,7 +23,11 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.core.env.Environment;
 
-/** Takes slots only while the whole service runs: it joins last, and hands them over before any phase stops. */
+/**
+ * Lets the Kafka engine own <i>slots</i>, the sets of bridges and queues that the instances divide among themselves,
+ * only while the whole service runs. The engine joins the other instances after every bean has started, and hands its
+ * slots over before any bean stops.
+ */
 final class KafkaEngineLifecycle implements SmartApplicationListener {
     private final KafkaEngine engine;
     private final ConfigurableApplicationContext context;

@@ -22,20 +22,25 @@ import org.springframework.integration.context.IntegrationContextUtils;
 @SpringBootApplication(proxyBeanMethods = false)
 public class MqttDqApplication {
 
-    /** The clock for delays; the system's time of day may jump. */
+    /** The monotonic clock for measuring delays. The system clock is unsuitable for that, because it may jump. */
     @Bean
     LongSupplier nanoTime() {
         return System::nanoTime;
     }
 
-    /** Replaces Spring Integration's own bean, which is not part of the data path and would start too late. */
+    /**
+     * Replaces the bean by which Spring Integration's channels learn that the application is running. The original
+     * would start too late, because the beans that receive and store messages start before all others (see
+     * {@link ServiceContext}).
+     */
     @Bean(IntegrationContextUtils.APPLICATION_RUNNING_CONTROLLER_BEAN_NAME)
     StartStep channels() {
         return new StartStep(Phases.CHANNELS, () -> {});
     }
 
     public static void main(String[] args) {
-        // Libraries format with the default locale too, such as the time of a log line.
+        // Set the default locale, so that the output of libraries, such as the time of a log line, is the same
+        // everywhere.
         Locale.setDefault(Locale.ROOT);
         if (CommandLine.isCommand(args)) {
             // Otherwise picocli opens every nested jar to look for Groovy, and loads JDBC.
@@ -51,15 +56,18 @@ public class MqttDqApplication {
         Service.run(args);
     }
 
-    /** A class of its own, because verifying this code loads Spring, which commands do not need. */
+    /**
+     * Starts the service. This is a separate class because the JVM loads Spring when it verifies this bytecode, and the
+     * command-line commands do not need Spring.
+     */
     private static final class Service {
 
         static void run(String[] args) {
             // Otherwise each thread that writes files keeps an off-heap buffer as large as its largest write.
             System.setProperty("jdk.nio.maxCachedBufferSize", Integer.toString(1 << 20));
-            // Leak detection records a stack trace for one buffer in 128. Only tests need it.
+            // Disable Netty's leak detection, which records a stack trace for one buffer in 128. Only tests need it.
             System.setProperty("io.netty.leakDetection.level", "disabled");
-            // Otherwise the first buffer loads the flight recorder.
+            // Otherwise Netty loads the Java Flight Recorder when it allocates its first buffer.
             System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
             // A broker's address can change, so each connection attempt resolves its name again.
             Security.setProperty("networkaddress.cache.ttl", "0");

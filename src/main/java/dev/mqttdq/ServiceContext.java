@@ -33,9 +33,10 @@ import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.Resource;
 
 /**
- * Starts the {@link DataPath} before the web server, security and Actuator are created, because a source broker drops
- * messages while nothing is subscribed. Spring itself starts nothing until it has created every bean. The order is that
- * of {@link Phases} either way. Belongs to the main thread.
+ * An application context that starts the {@link DataPath} beans, which receive and store messages, before the web
+ * server, security and Actuator are created, because a source broker drops messages while nothing is subscribed. Spring
+ * itself would start nothing until it has created every bean. The start order is that of {@link Phases} either way.
+ * Only the main thread uses this class.
  */
 final class ServiceContext extends AnnotationConfigServletWebServerApplicationContext {
 
@@ -61,7 +62,8 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
 
     @Override
     protected void onRefresh() {
-        // A user's own image may record a CDS archive with this property, and that run must open nothing.
+        // This property makes Spring exit after the refresh. A user's own image may set it to record a class data
+        // sharing (CDS) archive, and that run must not open any store or connection.
         if (SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME) == null) {
             startDataPath();
         }
@@ -80,13 +82,14 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
 
     private void startDataPath() {
         Configuration configuration = getBean(ActiveConfiguration.class).current();
-        // With Kafka, other instances serve meanwhile.
+        // With Kafka, no bean starts early, because other instances handle the messages while this one starts.
         List<DataPath> beans = configuration.engine().isKafka()
                 ? List.of()
                 : List.copyOf(getBeansOfType(DataPath.class, false, false).values());
         requireFreePort("server");
         requireFreePort("management.server");
-        // In a cluster, an instance finds its own queues through its web server.
+        // In a cluster, the queues and the listener cannot start early, because an instance needs its web server to
+        // find out which queues it owns.
         int lastPhase = configuration.cluster().enabled() ? Phases.BRIDGES : Phases.LISTENER;
         beans.stream()
                 .filter(SmartLifecycle.class::isInstance)
@@ -100,7 +103,10 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
                 });
     }
 
-    /** A second instance that is started by mistake must fail at its port, before it takes over any broker session. */
+    /**
+     * Fails if an HTTP port is in use. This stops a second instance that was started by mistake before it takes over
+     * the broker sessions of the first.
+     */
     private void requireFreePort(String server) {
         Binder binder = Binder.get(getEnvironment());
         int port = binder.bind(server + ".port", Integer.class).orElseGet(() -> 0);
@@ -119,7 +125,9 @@ final class ServiceContext extends AnnotationConfigServletWebServerApplicationCo
         }
     }
 
-    /** After a failed start, Spring destroys the beans without stopping them. */
+    /**
+     * Stops the beans that were started early. After a failed start, Spring would destroy them without stopping them.
+     */
     @Override
     protected void destroyBeans() {
         try {
