@@ -44,7 +44,9 @@ public class ApiErrors {
         return new ResponseStatusException(HttpStatus.BAD_REQUEST, reason, cause);
     }
 
-    /** Runs code that validates the caller's input. Its {@link IllegalArgumentException} is the caller's mistake. */
+    /**
+     * Runs code that validates the caller's input, and turns its {@link IllegalArgumentException} into a 400 response.
+     */
     public static <T> T validating(Supplier<T> step) {
         try {
             return step.get();
@@ -68,7 +70,7 @@ public class ApiErrors {
         }
     }
 
-    /** Lists each problem, without secrets. */
+    /** Creates a 400 response that lists each problem of the configuration. The problems contain no secrets. */
     public static ResponseEntity<ApiError> answer(InvalidConfigurationException invalid, String message) {
         HttpStatus status = HttpStatus.BAD_REQUEST;
         return PluginApi.json(status, new ApiError(status.name(), message, null, invalid.problems()));
@@ -96,7 +98,7 @@ public class ApiErrors {
         };
     }
 
-    /** Handles an invalid request body. */
+    /** Handles a request that a controller has rejected with an explicit status, such as one with an invalid body. */
     @ExceptionHandler
     ResponseEntity<ApiError> refused(ResponseStatusException refused) {
         return answer(HttpStatus.valueOf(refused.getStatusCode().value()), refused.getReason());

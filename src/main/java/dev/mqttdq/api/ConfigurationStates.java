@@ -14,7 +14,7 @@ public interface ConfigurationStates {
     /** The active configuration and its origin. */
     ConfigurationState current();
 
-    /** The runtime warnings that prevent the status ok. */
+    /** The runtime warnings that change the overall status from {@code ok} to {@code degraded}. */
     default List<String> problems() {
         return List.of();
     }

@@ -23,7 +23,7 @@ public final class PluginApi {
     public static final String ROOT = "/api/v5";
     public static final String BASE = ROOT + "/plugin_api/" + PLUGIN;
 
-    /** Ends the path of an import into a bridge or queue. */
+    /** The suffix of the path at which messages are imported into a bridge or queue. */
     public static final String IMPORT = "/messages/import";
 
     public static final String JSON = "application/json; charset=utf-8";
@@ -49,7 +49,7 @@ public final class PluginApi {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    /** A further query parameter; empty without a value. */
+    /** Formats a query parameter with a leading {@code &}. Returns an empty string if the value is null. */
     public static String parameter(String name, @Nullable String value) {
         return value == null ? "" : "&" + name + "=" + encode(value);
     }

@@ -50,8 +50,8 @@ public class ActuatorConfiguration {
     private static final int WARN_PERCENT = 50;
 
     /**
-     * Masks every value but those of the active configuration, whose secrets are masked already. That includes the raw
-     * inputs.
+     * Makes Actuator mask every property value, including those of the raw configuration inputs. The only exception is
+     * the active configuration, whose secrets are masked already.
      */
     @Bean
     SanitizingFunction onlyTheActiveConfiguration(ObjectProvider<MqttDqProperties> properties) {

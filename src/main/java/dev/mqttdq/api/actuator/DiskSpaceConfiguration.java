@@ -23,10 +23,10 @@ class DiskSpaceConfiguration {
         boolean hasOwnPath = environment.containsProperty("management.health.diskspace.path");
         File dataDir = configuration.getDataDir().toFile();
         return () -> {
-            // The Kafka engine needs no data directory.
+            // The data directory may not exist, because the Kafka engine needs none.
             File path = hasOwnPath || !dataDir.isDirectory() ? properties.getPath() : dataDir;
             Health disk = new DiskSpaceHealthIndicator(path, properties.getThreshold()).health(true);
-            // A full volume must fail no probe, because a restart would not help.
+            // Always report UP. A full volume must not fail a probe, because a restart would not help.
             return Health.up()
                     .withDetails(Objects.requireNonNull(disk).getDetails())
                     .build();

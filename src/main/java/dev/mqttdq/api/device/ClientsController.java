@@ -65,13 +65,20 @@ class ClientsController {
         return PluginApi.json(withPeers(own, name, Forwarding.request(request, new byte[0]), request));
     }
 
-    /** @param name the user name or client ID of the group's device; null if it has none */
+    /**
+     * Lists the clients of a message group at the listeners of all instances.
+     *
+     * @param name the user name or client ID of the group's device; null if it has none
+     */
     ClientList clientsOf(String group, @Nullable String name, HttpServletRequest request) {
         String query = "group=" + encode(group) + PluginApi.parameter("name", name);
         return withPeers(local(client -> belongsTo(client, group, name)), name, lookup(query, request), request);
     }
 
-    /** A device whose subscription was refused is recognized only by its name. */
+    /**
+     * Whether the client subscribes to the group. A client without any subscription is matched by its name instead,
+     * because its subscription may have been refused.
+     */
     private static boolean belongsTo(ListenerView.Connection client, String group, @Nullable String name) {
         if (name != null && client.subscriptions().isEmpty()) {
             return name.equals(client.username()) || name.equals(client.clientid());
@@ -79,7 +86,10 @@ class ClientsController {
         return subscribesTo(client, group);
     }
 
-    /** The group follows a prefix such as {@code $queue/<name>/}, or begins a plain subscription. */
+    /**
+     * Whether one of the client's filters starts with the group's topic levels, after removing a prefix such as
+     * {@code $queue/<name>/}.
+     */
     private static boolean subscribesTo(ListenerView.Connection client, String group) {
         return client.subscriptions().stream()
                 .filter(topic -> topic.contains(group))
@@ -124,7 +134,10 @@ class ClientsController {
                 "The client may be connected to " + failed.node() + ", which failed: " + failed.reason());
     }
 
-    /** Each user has its own client IDs, so a whole fleet may share one. */
+    /**
+     * Rejects a request that matches the clients of several users. Client IDs are unique only per user, so a whole
+     * fleet of devices may share one.
+     */
     private static void requireOneUser(ClientList found) {
         if (found.data().stream().map(Client::username).distinct().count() > 1) {
             throw badRequest("Several users have this client ID; specify the username too");

@@ -40,15 +40,20 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
- * The view of one message group. The instance that the user asks collects it from the queue's owner, the owners of
- * its outcome and dead letter queues, and all listeners. Only the first is required: any other failure is a warning.
+ * Serves the view of one message group, which is the messages of a queue whose topics share their first levels, usually
+ * those of one device. The instance that the user asks collects the view from the queue's owner, the owners of its
+ * outcome and dead letter queues, and all listeners. Only the queue's owner must respond: any other failure becomes a
+ * warning.
  */
 @RestController
 class GroupController {
 
     private static final int MAX_LISTED = 100;
     private static final int SHOWN_BYTES = 4 << 10;
-    /** A log is read forwards, so the newest outcomes are found only after all others. */
+    /**
+     * The most outcome records that are read. It is high, because a queue is read from its start, so the newest
+     * outcomes come last.
+     */
     private static final int MAX_OUTCOME_RECORDS = 10_000;
 
     private static final int MAX_PAGE_SIZE = 1_000;
@@ -128,7 +133,9 @@ class GroupController {
                 null);
     }
 
-    /** Dead letters and outcomes follow a renamed queue. */
+    /**
+     * The present name of a dead letter queue or outcome queue, which may have been renamed since a setting named it.
+     */
     private @Nullable String currentName(@Nullable String queue) {
         if (queue == null) {
             return null;
@@ -180,9 +187,13 @@ class GroupController {
                 connections.activity());
     }
 
-    /** An outcome is in its record's payload. Any viewer may see it, without the original payload within. */
+    /**
+     * Gives the request the right to read payloads, for reading outcome records. An outcome is stored as the payload of
+     * its record, and any viewer may see it. The original message's payload within the record is redacted later.
+     */
     private static HttpServletRequest withPayloads(HttpServletRequest request) {
-        // A peer takes a forwarded request with any role for a viewer's.
+        // Do not add the role for an operator, because a peer treats a forwarded request that lists any role as a
+        // viewer's.
         if (!MessageJson.isRedactedFor(request)) {
             return request;
         }
@@ -205,7 +216,7 @@ class GroupController {
         try {
             MessagePage page = page(queue, filter, size, "0-0", request);
             found.addAll(page.messages());
-            // A page that is not full has reached the limit of a scan.
+            // Stop at a page that is not full. If it has a cursor, the search has reached its scan limit.
             while (page.cursor() != null && page.messages().size() == size && found.size() < max) {
                 page = page(queue, filter, size, page.cursor(), request);
                 found.addAll(page.messages());

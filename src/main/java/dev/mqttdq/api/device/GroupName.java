@@ -9,13 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group that a request names.
+ * The message group that a request names. A group is the messages whose topics share their first {@code group_levels}
+ * levels.
  *
  * @param filter matches exactly the topics of the group
  */
 record GroupName(String value, TopicFilter filter) {
 
-    /** Also accepts the one level in which the queue's groups differ, such as {@code pump-3} for {@code devices/+}. */
+    /**
+     * Parses and validates the name of a group. It also accepts just the one level in which the queue's groups differ,
+     * such as {@code pump-3} for {@code devices/+}.
+     */
     static GroupName of(String given, MessageQueueSettings queue) {
         if (!queue.hasGroups()) {
             throw badRequest("The queue has no groups; set group_levels");
@@ -26,7 +30,7 @@ record GroupName(String value, TopicFilter filter) {
             name = pattern.value().replace('#', '+').replace("+", given);
         }
         int levels = name.split("/", -1).length;
-        // A shorter topic is its own group.
+        // A topic with fewer levels than group_levels forms a group by itself, without the topics below it.
         String filter = levels < queue.groupLevels() ? name : name + "/#";
         if (levels > queue.groupLevels()
                 || name.contains("+")
@@ -38,7 +42,10 @@ record GroupName(String value, TopicFilter filter) {
         return new GroupName(name, new TopicFilter(filter));
     }
 
-    /** The level that names the device: the last in which the queue's groups differ. Null if workers read the group. */
+    /**
+     * The level of the group's name that identifies the device: the last in which the queue's groups differ. Null if
+     * the queue is consumed by workers, and not by devices.
+     */
     @Nullable
     String device(MessageQueueSettings queue) {
         if (queue.expectsConsumers()) {
@@ -49,7 +56,7 @@ record GroupName(String value, TopicFilter filter) {
         return levels[wildcard < 0 ? levels.length - 1 : Math.min(wildcard, levels.length - 1)];
     }
 
-    /** Matches the groups of the topics to which the queue subscribes. */
+    /** A filter that matches the names of all groups that the queue's {@code topic_filter} can produce. */
     static TopicFilter pattern(MessageQueueSettings queue) {
         return new TopicFilter(MessageGroups.of(queue.topicFilter().delivered().value(), queue.groupLevels()));
     }

@@ -23,7 +23,8 @@ final class OutcomeRecords {
     private OutcomeRecords() {}
 
     /**
-     * One outcome for each message of the queue, newest first. Several queues may share the records' queue.
+     * Parses the records, and returns one outcome for each message of the given queue, newest first. Records of other
+     * queues are skipped, because several queues may share an outcome queue.
      *
      * @param nameOfId the present name of the queue with an ID
      */
@@ -34,20 +35,21 @@ final class OutcomeRecords {
         for (MessageView record : records) {
             try {
                 JsonNode json = JsonMapper.shared().readTree(record.payload());
-                // A record has the name of its time, but its message ID starts with the queue's ID, which a rename
-                // keeps.
+                // Identify the queue by the ID at the start of message_id, which a rename does not change. The record's
+                // field "queue" has the name that the queue had when the record was written.
                 String queueId = json.path("message_id").asString("").split("-", 2)[0];
                 String owner = names.computeIfAbsent(queueId, nameOfId)
                         .orElse(json.path("queue").asString(""));
                 if (owner.equals(queue)) {
-                    // The shorter id repeats after the queue has moved or was created again.
+                    // Use message_id as the key, because the shorter field "id" can repeat after the queue has moved or
+                    // was created again.
                     byMessage.merge(
                             json.required("message_id").asString(),
                             outcome(record, json, redacted),
                             OutcomeRecords::valid);
                 }
             } catch (JacksonException | DateTimeParseException notARecord) {
-                // The queue also stores whatever is published to its own filter.
+                // Skip it. The outcome queue also stores any other message that is published to its topic filter.
             }
         }
         List<Outcome> outcomes = new ArrayList<>(byMessage.values());
@@ -56,7 +58,10 @@ final class OutcomeRecords {
         return outcomes;
     }
 
-    /** After a crash, a message can have two outcomes. */
+    /**
+     * Chooses between two outcomes of one message, which can exist after a crash. An acknowledgement wins, and
+     * otherwise the later outcome.
+     */
     private static Outcome valid(Outcome earlier, Outcome later) {
         return earlier.outcome().equals("acknowledged") ? earlier : later;
     }

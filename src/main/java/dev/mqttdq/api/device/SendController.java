@@ -51,7 +51,7 @@ class SendController {
             .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
-    /** The fields are those of a listed message. */
+    /** The request body. Its fields have the same names as those of a message in a list. */
     record Body(
             @Nullable String topic,
             @Nullable String payload,
@@ -79,7 +79,7 @@ class SendController {
                 topic, payload(body), Qos.AT_LEAST_ONCE, false, clock.millis(), properties(body.properties()));
         Place id;
         if (hasLimit(queue.settings())) {
-            // Two requests must not claim the same room.
+            // Check and store under a lock, so that two requests cannot both count on the same free space.
             synchronized (queue) {
                 id = sendIfRoom(queue, message);
             }
@@ -100,7 +100,8 @@ class SendController {
 
     private static Place sendIfRoom(QueueOperations queue, ApplicationMessage message) {
         PartitionQueue partition = queue.partitionOf(message.topic());
-        // A queue that waits at its limit, or cannot store, refuses the message itself.
+        // No check is needed if the queue applies backpressure at its limit or cannot store. It then refuses the
+        // message itself.
         if (queue.settings().waitsWhenFull() || partition.snapshot().broken()) {
             return queue.send(message);
         }
@@ -192,7 +193,10 @@ class SendController {
         return topic;
     }
 
-    /** A client may close its connection on receiving any other string (MQTT 5.0 section 1.5.4). */
+    /**
+     * Requires a valid MQTT string without control characters. A consumer may close its connection on receiving any
+     * other string (MQTT 5.0 section 1.5.4).
+     */
     private static String text(String field, @Nullable String value) {
         if (value == null) {
             throw badRequest(field + ": is required");

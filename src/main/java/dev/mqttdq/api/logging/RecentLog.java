@@ -53,7 +53,7 @@ public final class RecentLog extends AppenderBase<ILoggingEvent> {
 
     @Override
     protected synchronized void append(ILoggingEvent event) {
-        // Libraries log request headers and message contents at the debug levels.
+        // Skip the debug levels, at which libraries log request headers and message contents.
         if (!event.getLevel().isGreaterOrEqual(ch.qos.logback.classic.Level.INFO)) {
             return;
         }

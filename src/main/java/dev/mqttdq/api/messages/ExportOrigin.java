@@ -39,12 +39,15 @@ record ExportOrigin(
         return topic -> new ExportOrigin(configuration.nodeName(), null, name, null);
     }
 
-    /** Null without a bridge, or if its {@code remote_topic} has no result for this topic. */
+    /**
+     * The topic under which the bridge would publish this source topic. Null without a bridge, or if its
+     * {@code remote_topic} has no result for this topic.
+     */
     static @Nullable String remoteTopic(@Nullable BridgeSettings bridge, String topic) {
         return bridge == null || bridge.remoteTopicProblem(topic) != null ? null : bridge.remoteTopic(topic);
     }
 
-    /** Such as "bridge to-cloud at site-1"; null if unknown. */
+    /** Describes the origin, such as "bridge to-cloud at site-1"; null if it is unknown. */
     @Nullable
     String describe() {
         if (site == null || (bridge == null && queue == null)) {

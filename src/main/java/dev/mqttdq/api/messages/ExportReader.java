@@ -46,17 +46,22 @@ final class ExportReader {
             .toFormatter(Locale.ROOT);
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
-    /** JSON writes a control character in six bytes. */
+    /**
+     * The factor by which a line can be larger than its message, because JSON escapes a control character in six bytes.
+     */
     private static final int MAX_EXPANSION = 6;
 
     private static final int MAX_TOKENS = 500_000;
 
     private static final String NOT_UTF_8 = "it is not UTF-8 text; save the file as UTF-8";
 
-    /** As long as the longest key that the store adds to an imported message, with the ID of a batched stream. */
+    /**
+     * A stand-in for the longest record key that the store can add to an imported message, for the size check. The 40
+     * characters leave room for the stream ID of a bridge that sends batches.
+     */
     private static final String LONGEST_KEY = new Origin.Replayed(Long.MIN_VALUE).key() + " ".repeat(40);
 
-    /** The line is no complete message of an export. */
+    /** Thrown if a line is not a complete and valid message of an export. */
     static final class InvalidLineException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -65,7 +70,7 @@ final class ExportReader {
         }
     }
 
-    /** The parser and the limit, which are the same for every file. Thread-safe. */
+    /** The JSON parser and the size limit of a message, which are the same for every file. Thread-safe. */
     static final class Format {
         private final long maxRecordBytes;
         private final JsonMapper json;
@@ -95,7 +100,7 @@ final class ExportReader {
 
     /**
      * @param firstLine the number of the input's first line in its file
-     * @param now the arrival of a message without a time
+     * @param now the arrival time for a message whose line has no time
      */
     ExportReader(InputStream input, long firstLine, Format format, Instant now) {
         this.now = now;
@@ -104,12 +109,12 @@ final class ExportReader {
         line = firstLine - 1;
     }
 
-    /** The line of the last message. */
+    /** The line number of the message that was last read. */
     long line() {
         return line;
     }
 
-    /** Where the last message was exported. */
+    /** The site and the bridge or queue from which the last message was exported. */
     ExportOrigin origin() {
         return origin;
     }
@@ -119,12 +124,14 @@ final class ExportReader {
         return delivered;
     }
 
-    /** The bytes that precede that line. */
+    /** The number of input bytes before the line of the last message. */
     long bytesBeforeLine() {
         return lines.lineStart;
     }
 
-    /** The next message, with the system time as its arrival; null at the end. */
+    /**
+     * Reads the next message; null at the end. Its arrival time is a system time, not yet a stamp of the message clock.
+     */
     @Nullable
     ApplicationMessage next() throws IOException, InvalidLineException {
         while (lines.nextLine()) {
@@ -139,13 +146,14 @@ final class ExportReader {
         return null;
     }
 
-    /** Null for a blank line. */
+    /** Parses the current line as JSON; null for a blank line. */
     private @Nullable JsonNode parseLine() throws IOException, InvalidLineException {
         if (lines.startsWith(0x1f, 0x8b)) {
             throw invalid("the file is compressed with gzip; give it a name that ends in .gz, or decompress it");
         }
         try (JsonParser parser = format.json.createParser(lines)) {
-            // The parser decodes any other encoding through a reader, but lines are split by bytes.
+            // Jackson uses a Reader only if it has detected an encoding other than UTF-8. That is rejected, because the
+            // lines are split by bytes.
             if (parser.streamReadInputSource() instanceof Reader) {
                 throw invalid(NOT_UTF_8);
             }
@@ -171,7 +179,7 @@ final class ExportReader {
         }
     }
 
-    /** The parser's own message would quote the payload. */
+    /** Describes a parse failure in our own words, because the parser's message would quote the payload. */
     private String cause(JacksonException failure) {
         if (failure instanceof JacksonIOException
                 || String.valueOf(failure.getOriginalMessage()).startsWith("Invalid UTF-8")) {
@@ -316,21 +324,26 @@ final class ExportReader {
         private long lineStart;
         private boolean lineEnded;
 
-        /** Tells a failure of the input from the parser's own I/O errors, which are invalid encodings. */
+        /**
+         * The last failure of the input stream. It distinguishes such a failure from the I/O errors that the parser
+         * itself raises for an invalid encoding.
+         */
         private @Nullable IOException failure;
 
         Lines(InputStream input) {
             this.input = input;
         }
 
-        /** The previous line must have been read to its end. */
+        /**
+         * Advances to the next line; false at the end of the input. The previous line must have been read to its end.
+         */
         boolean nextLine() throws IOException {
             lineEnded = false;
             lineStart = consumed;
             return fill();
         }
 
-        /** Looks at the start of a line, as far as it is buffered. */
+        /** Whether the line starts with these two bytes. It is false if they are not both in the buffer yet. */
         boolean startsWith(int first, int second) {
             return limit - position >= 2 && buffer[position] == (byte) first && buffer[position + 1] == (byte) second;
         }

@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
 /** Finds the messages of an export that the user probably does not want in this bridge or queue. Immutable. */
 final class ImportChecks {
 
-    /** By the kind of warning. Each check yields the end of a sentence about a message, or null if it passes. */
+    /**
+     * The checks, by the kind of their warning. Each returns the end of a sentence about a message, or null if the
+     * message passes.
+     */
     private final Map<String, Function<Line, @Nullable String>> checks = new LinkedHashMap<>();
 
-    /** Only the checks that apply to every target. */
+    /** Creates only the checks that apply to every bridge and queue. */
     ImportChecks() {
         checks.put("delivered", line -> line.delivered() ? "were already delivered, and would be duplicated" : null);
     }
@@ -37,7 +40,7 @@ final class ImportChecks {
                                 + bridge.remote().name());
         all.checks.put("other_topics", line -> otherTopic(line, bridge));
         all.checks.put("excluded", line -> exclusion(line.message().topic(), bridge, configuration));
-        // The topics inside a batch are unrelated to the filter.
+        // A bridge that unpacks batches is exempt: its filter matches the batch's topic, not the topics inside.
         all.checks.put(
                 "unmatched",
                 line -> bridge.unbatch()
@@ -67,7 +70,7 @@ final class ImportChecks {
         return all;
     }
 
-    /** One warning for each check that any of these lines fails, in the words for the first such line. */
+    /** Returns one warning for each check that any of these lines fails. It has the text for the first such line. */
     List<Warning> warnings(List<Line> lines) {
         List<Warning> warnings = new ArrayList<>();
         checks.forEach((kind, check) -> {

@@ -39,12 +39,15 @@ final class MessageExport {
         MessagePage read(@Nullable String cursor);
     }
 
-    /** A header line would break the programs that expect a message on each line, so each line has the origin. */
+    /**
+     * One line of an export. Each line repeats the origin, because a header line would break the programs that expect a
+     * message on every line.
+     */
     record Line(
             @JsonUnwrapped MessageView message,
             @JsonUnwrapped ExportOrigin origin) {}
 
-    /** @param origins by the topic of a message */
+    /** @param origins gives the origin for the topic of a message */
     void stream(
             String fileName,
             Pages pages,
@@ -59,7 +62,7 @@ final class MessageExport {
         try {
             // Read before committing the response, so that an invalid request gets a normal error.
             MessagePage page = pages.read(null);
-            // Before the first byte, so that an aborted export is recorded too.
+            // Write the audit entry before the first byte, so that an aborted export is recorded too.
             if (!MessageJson.isRedactedFor(request)) {
                 audit.note(request);
             }
@@ -91,8 +94,8 @@ final class MessageExport {
         try {
             return pages.read(cursor);
         } catch (RuntimeException e) {
-            // As a cause it would reach an exception handler, which ends the response normally. The client must see an
-            // abort.
+            // Attach the failure as suppressed. As a cause, it would match an exception handler, which ends the
+            // response normally, but the client must see that the download was aborted.
             IllegalStateException abort =
                     new IllegalStateException("Export of " + fileName + " aborted at message " + cursor);
             abort.addSuppressed(e);

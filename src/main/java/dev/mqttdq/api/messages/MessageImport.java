@@ -46,7 +46,10 @@ final class MessageImport {
 
     private final ExportReader.Format format = new ExportReader.Format(PartitionQueues.largestRecordBytes());
 
-    /** One part at a time bounds the memory, and keeps two imports from claiming the same room. */
+    /**
+     * Lets only one part be imported at a time. That bounds the memory, and keeps two imports from counting on the same
+     * free space.
+     */
     private final Semaphore turn = new Semaphore(1, true);
 
     /**
@@ -137,14 +140,17 @@ final class MessageImport {
             refusal = badRequest(e.getMessage(), e);
         }
         if (refusal != null) {
-            // A client that is still sending would miss the response.
+            // Read the rest of the body first, because a client that is still sending would miss the response.
             part.transferTo(OutputStream.nullOutputStream());
             throw refusal;
         }
         return lines;
     }
 
-    /** The stamp that a remote gets as this time, also if this service's clock has stepped since then. */
+    /**
+     * Converts a system time to a stamp of the {@link MessageClock}. It chooses the stamp whose original time, which is
+     * what a remote gets, is exactly this time, even if the system clock has been set since then.
+     */
     private long stampOf(long timeMillis) {
         long stamp = clock.toStamp(Instant.ofEpochMilli(timeMillis));
         long adjusted = stamp + timeMillis - clock.originalTime(stamp);
@@ -172,7 +178,7 @@ final class MessageImport {
                 checks.warnings(lines));
     }
 
-    /** @param values null unless the target is a last-value queue */
+    /** @param values the values that are already queued; null unless the target is a last-value queue */
     private Imported store(List<Line> lines, long repeated, QueueContents target, @Nullable QueuedValues values) {
         Map<PartitionQueue, Room> rooms = new HashMap<>();
         List<CompletableFuture<Void>> writes = new ArrayList<>();
@@ -192,7 +198,8 @@ final class MessageImport {
             }
             String problem = rooms.computeIfAbsent(partition, Room::new).claim(message);
             if (problem != null && !writes.isEmpty()) {
-                // The claims are upper bounds, so measure again.
+                // Room overestimates the size of each message, so wait for the pending writes and measure again before
+                // giving up.
                 await(writes);
                 rooms.clear();
                 problem = rooms.computeIfAbsent(partition, Room::new).claim(message);

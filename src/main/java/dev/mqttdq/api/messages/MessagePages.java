@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Turns a search into the pages of a response.
  *
  * @param withStates whether each message names its state
- * @param notes adds what the state alone does not say
+ * @param notes supplies explanations, such as why a message is not delivered or why nothing was found
  */
 record MessagePages(MessageSearch search, MessageJson json, boolean withStates, SearchNotes notes) {
 
@@ -29,7 +29,8 @@ record MessagePages(MessageSearch search, MessageJson json, boolean withStates, 
     MessagePage next(int limit, @Nullable String notice) {
         List<Match> matches = search.next(limit, search.scanned() + MAX_SCANNED);
         if (withStates && matches.stream().anyMatch(match -> match.source().state() != MessageState.WAITING)) {
-            // Dead letters and kept copies are stored in the order in which they left the backlog.
+            // Sort by arrival, because dead letters and the copies of delivered messages are stored in the order in
+            // which they left the backlog.
             matches = matches.stream()
                     .sorted(Comparator.comparingLong(Match::arrivalMillis))
                     .toList();

@@ -65,7 +65,10 @@ record MessageQuery(
         }
     }
 
-    /** What the user may have meant: the topic without outer blanks and with + for *, and the topics below that. */
+    /**
+     * The filters that the user may have meant: the topic without surrounding whitespace and with + in place of each
+     * level that contains *, and the same with /# appended.
+     */
     List<TopicFilter> similarFilters() {
         String corrected = Stream.of(
                         Objects.requireNonNullElse(topic, "#").strip().split("/"))
@@ -79,7 +82,7 @@ record MessageQuery(
                 .toList();
     }
 
-    /** Stamps of the message clock; the end is exclusive. */
+    /** A range of arrival times, as stamps of the {@link MessageClock}. The end is exclusive. */
     record Period(long fromMillis, long toMillis) {
 
         static final Period ALWAYS = new Period(0, Long.MAX_VALUE);
@@ -96,7 +99,10 @@ record MessageQuery(
             return equals(ALWAYS) || (fromMillis <= millis && millis < toMillis);
         }
 
-        /** Parses a time by the message clock, which omits steps of the system clock. */
+        /**
+         * Parses a time, and converts it to a stamp of the message clock. The two can differ, because that clock does
+         * not follow steps of the system clock.
+         */
         private static long stamp(String name, @Nullable String text, long absent, MessageClock clock) {
             try {
                 return text == null || text.isEmpty()

@@ -22,19 +22,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Searches several partitions at once, and merges them by arrival time. Each partition keeps its own order, so a
- * message that was stored late, such as a resent one, comes late. Belongs to one request.
+ * message that was stored late, such as a resent one, comes late. An instance serves one request, and is not
+ * thread-safe.
  */
 final class MessageSearch {
 
     private static final int READ_AT_ONCE = 500;
 
-    /** For all partitions together, and again for the results of one call. */
+    /**
+     * The most bytes that are read ahead from all partitions together. The same limit applies separately to the results
+     * of one call.
+     */
     private static final long MAX_BYTES = 4L << 20;
 
     /**
      * One partition to search.
      *
-     * @param index the partition's part of a message ID
+     * @param index the partition number that appears in the IDs of its messages
      * @param end the first offset that is not searched
      */
     record Source(MessageState state, int index, PartitionQueue partition, long first, long end) {}
@@ -56,7 +60,10 @@ final class MessageSearch {
 
     private final Filter filter;
 
-    /** The text with one character for each byte, so that a payload needs no decoding. */
+    /**
+     * The UTF-8 bytes of the search text, with one character for each byte, so that a payload can be searched without
+     * decoding it as UTF-8.
+     */
     private final String textBytes;
 
     private final List<Lane> lanes = new ArrayList<>();
@@ -65,7 +72,7 @@ final class MessageSearch {
     private Predicate<String> nearMiss = topic -> false;
     private @Nullable String missedTopic;
 
-    /** @param cursor of an earlier search in the same sources; null to begin */
+    /** @param cursor the cursor of an earlier search in the same sources; null to start at the beginning */
     MessageSearch(List<Source> sources, Filter filter, @Nullable String cursor) {
         this.filter = filter;
         textBytes = latin1(filter.text.getBytes(StandardCharsets.UTF_8));
@@ -90,7 +97,7 @@ final class MessageSearch {
     }
 
     /**
-     * The next matches. There can be none before the end.
+     * Returns the next matches. The list can be empty although the search has not reached its end.
      *
      * @param maxScanned ends the call once {@link #scanned} has reached it
      */
@@ -99,7 +106,8 @@ final class MessageSearch {
         long bytes = 0;
         for (Lane lane = oldest(); lane != null; lane = oldest()) {
             if (lane.matches.isEmpty()) {
-                // A partition that has not been read in this request could precede all others.
+                // Read each partition at least once, even beyond the limit, because an unread one could hold the oldest
+                // message.
                 if (scanned >= maxScanned && lane.isStarted()) {
                     break;
                 }
@@ -117,7 +125,9 @@ final class MessageSearch {
         return found;
     }
 
-    /** Tests the topics that the filter does not match, until one passes. */
+    /**
+     * Sets a test for the topics that the filter does not match. The first that passes it becomes {@link #missedTopic}.
+     */
     void watchFor(Predicate<String> test) {
         nearMiss = test;
     }
@@ -133,7 +143,10 @@ final class MessageSearch {
         return scanned;
     }
 
-    /** The next offset of each partition that is not finished; null at the end. */
+    /**
+     * The position at which a later search can continue: the next offset of each partition that may still have matches.
+     * Null at the end.
+     */
     @Nullable
     String cursor() {
         if (oldest() == null) {
@@ -170,7 +183,11 @@ final class MessageSearch {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    /** @param stored null for a large message, which is read again in its turn, so that only one is in memory */
+    /**
+     * A match that has not been returned yet.
+     *
+     * @param stored null for a large message, which is read again when it is returned, so that only one is in memory
+     */
     private record Pending(
             long offset, long arrivalMillis, @Nullable StoredMessage stored) {}
 
@@ -223,7 +240,8 @@ final class MessageSearch {
             }
             exhausted = read.isEmpty() || unread >= source.end;
             if (exhausted && source.state == MessageState.WAITING) {
-                // A message that has left this partition before it was read is at the end of another source.
+                // Search the other sources again. A message may have left the backlog before it was read, and is then
+                // at the end of the dead letters or of the delivered messages.
                 lanes.stream()
                         .filter(other -> other.source.state != MessageState.WAITING)
                         .forEach(other -> other.exhausted = false);
@@ -238,7 +256,7 @@ final class MessageSearch {
             };
         }
 
-        /** Null if the message has left its partition. */
+        /** Removes and returns the next match; null if it had to be read again and has left its partition meanwhile. */
         @Nullable
         Match take() {
             Pending next = matches.removeFirst();

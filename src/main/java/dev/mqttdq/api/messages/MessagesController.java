@@ -231,13 +231,16 @@ abstract class MessagesController {
         this.clock = clock;
     }
 
-    /** Deletes messages that are in flight, and counts them. */
+    /** Returns the action that deletes messages although they are in flight. The action returns their number. */
     abstract ToIntFunction<List<Found>> cancellation(String name);
 
-    /** Resends messages of the backlog that are other queues' dead letters, and counts them. */
+    /**
+     * Returns the action that moves messages back to the queues that dead-lettered them into this one. The action
+     * returns their number.
+     */
     abstract ToIntFunction<List<Found>> sendingBack(Resending resending);
 
-    /** Null if it keeps no delivered messages. */
+    /** The copies of the delivered messages; null if this bridge or queue keeps none. */
     abstract @Nullable DeliveredMessages kept(String name);
 
     abstract String nothingKeptNotice();
@@ -247,7 +250,10 @@ abstract class MessagesController {
     /** Throws if a resent or imported message could never be delivered. */
     void requireAcceptsOldMessages(String name) {}
 
-    /** Such a bridge would make a dead letter of each message that does not come straight from its source. */
+    /**
+     * Rejects the request if the bridge has a {@code deadline}. Such a bridge would dead-letter each message that does
+     * not come straight from its source.
+     */
     static void refuseWithDeadline(Configuration configuration, String name) {
         BridgeSettings bridge = configuration.bridges().get(name);
         if (bridge != null && bridge.hasDeadline()) {
@@ -266,7 +272,10 @@ abstract class MessagesController {
         return configurations.current().configuration();
     }
 
-    /** Reads a path that begins with the name from the owner; null if that is this instance. */
+    /**
+     * Returns a function that sends a GET to the instance that owns this bridge or queue; null if that is this
+     * instance. The function's argument is a path that begins with the name.
+     */
     abstract @Nullable Function<String, JsonNode> owner(String name, HttpServletRequest request);
 
     @GetMapping
@@ -305,7 +314,10 @@ abstract class MessagesController {
         return new MessagePages(search, json, !fullPayload || query.states().size() > 1, notes);
     }
 
-    /** Null if every message of the period that was delivered has a copy. */
+    /**
+     * Tells the user which delivered messages a search cannot find. Null if there is a copy of every message that was
+     * delivered in the period.
+     */
     private @Nullable String notice(String name, Selection selection) {
         DeliveredMessages kept = kept(name);
         if (kept == null) {
@@ -330,7 +342,7 @@ abstract class MessagesController {
         return PluginApi.json(new Counted(counted.count(), selection.snapshot().toString(), counted.cursor()));
     }
 
-    /** @param tag ends the file name, by which the web UI recognizes its download */
+    /** @param tag a suffix for the file name, by which the web UI recognizes its download */
     @GetMapping("/export")
     void export(
             @PathVariable String name,
@@ -345,7 +357,8 @@ abstract class MessagesController {
         Function<String, JsonNode> owner = owner(name, request);
         MessageExport.Pages pages;
         if (owner == null) {
-            // Bound to one store, so that a rebuild aborts the export instead of continuing in another.
+            // All pages use the same selection, and so the same open store. If the bridge or queue is rebuilt, the
+            // export aborts instead of continuing in another store.
             Selection selection = select(name, query, request);
             selection.snapshot();
             MessagePages local = pages(name, selection, query, true, request);
@@ -356,7 +369,8 @@ abstract class MessagesController {
         String fileName = name + "-" + query.stateName() + (tag.isEmpty() ? "" : "-" + tag) + ".ndjson";
         export.stream(fileName, pages, origins(name), request, response);
         if (query.snapshot() != null) {
-            // Proves the end to a client that goes on to remove the messages, because a proxy can hide an abort.
+            // An empty last line proves that the export is complete. A client needs that before it removes the
+            // messages, because a proxy can hide an abort.
             response.getOutputStream().write('\n');
         }
     }
@@ -372,7 +386,10 @@ abstract class MessagesController {
                 + parameter("cursor", cursor);
     }
 
-    /** The servlet container would consume a form, which is the default type of curl, as parameters. */
+    /**
+     * Imports one part of an export. A form content type, which is curl's default, is rejected, because the servlet
+     * container would consume such a body as parameters.
+     */
     @PostMapping("/import")
     ResponseEntity<Imported> importPart(
             @PathVariable String name,
@@ -445,7 +462,7 @@ abstract class MessagesController {
         if (inflight && state.equals("dead")) {
             throw badRequest("inflight cannot be combined with dead letters");
         }
-        // Its second pass must cover the same messages as the first.
+        // Messages in flight are deleted in a second pass, which must cover the same messages as the first.
         if (inflight && (exported || maxScanned != Long.MAX_VALUE)) {
             throw badRequest("inflight cannot be combined with exported or max_scanned");
         }
@@ -455,7 +472,8 @@ abstract class MessagesController {
         ToIntFunction<List<Found>> cancel = inflight ? cancellation(name) : null;
         DropReason reason = exported ? DropReason.EXPORTED : DropReason.DELETED;
         Deletion deletion = new Deletion(messages, id, id == null ? select(name, query, request) : null, maxScanned);
-        // The waiting ones go first, because a cancellation dispatches the next message of its group.
+        // Delete the waiting messages first. Deleting a message in flight dispatches the next message of its group,
+        // which would otherwise reach a consumer.
         Progress waiting = deletion.pass(
                 found -> messages.delete(found.stream().map(Found::place).toList(), reason));
         long cancelled =
@@ -484,7 +502,7 @@ abstract class MessagesController {
         private final long maxScanned;
         final Map<String, String> topics = new LinkedHashMap<>();
 
-        /** In the last pass. */
+        /** The number of selected messages that the last pass did not delete. */
         long skipped;
 
         /** Either the IDs or the selection is null. */

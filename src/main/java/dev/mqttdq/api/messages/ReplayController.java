@@ -56,7 +56,10 @@ class ReplayController {
 
     private static final Logger log = LoggerFactory.getLogger(ReplayController.class);
 
-    /** Leaves time to respond within the minute after which the HTTP server closes a connection. */
+    /**
+     * The timeout for counting the messages of a preview. It leaves time to respond within the minute after which the
+     * HTTP server closes a connection.
+     */
     private static final long PREVIEW_SECONDS = 40;
 
     private static final Pattern CURSOR = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
@@ -193,7 +196,10 @@ class ReplayController {
                 response);
     }
 
-    /** Reads as the replay does. A {@link MessageSearch} also finds expired copies, and ignores the delivery time. */
+    /**
+     * Reads one page of exactly the messages that a replay would send. It does not use a {@link MessageSearch}, which
+     * also finds expired copies and ignores the delivery time.
+     */
     private MessagePage page(Replays replays, ReplayRange range, @Nullable String cursor, HttpServletRequest request) {
         DeliveredMessages.Span span = span(replays, range, cursor);
         DeliveredMessages.Page page = StoredMessages.answer(replays.read(range, span));

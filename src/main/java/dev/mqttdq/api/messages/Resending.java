@@ -21,8 +21,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resends those dead letters that displace no queued message, and leaves the others where they are. Belongs to one
- * request. Its room is measured once, so that no dead letter overtakes one of its topic that was refused.
+ * Resends those dead letters that fit into their queue without making it drop a message, and leaves the others where
+ * they are. An instance serves one request. It measures the free space only once, so that space which is freed
+ * meanwhile cannot let a dead letter overtake an earlier one of its topic that was refused.
  */
 final class Resending {
 
@@ -36,13 +37,14 @@ final class Resending {
         this.holder = holder;
     }
 
-    /** Returns the number that were resent. */
+    /** Resends the dead letters that fit, and returns their number. */
     int resend(List<Found> letters) {
         return holder.resend(fitting(letters, holder));
     }
 
     /**
-     * Moves messages of a {@code dead_letter_queue} back to the queues that gave them up, and returns their number.
+     * Moves messages of a {@code dead_letter_queue} back to the queues that dead-lettered them, and returns their
+     * number.
      *
      * @param queues finds a queue of this instance by its ID
      */
@@ -68,7 +70,10 @@ final class Resending {
         return resent;
     }
 
-    /** A consumer has these, so they could not be removed here. */
+    /**
+     * Refuses the messages that are in flight to a consumer, because they could not be removed from this queue, and
+     * returns the others.
+     */
     private List<Found> withoutInflight(List<Found> letters) {
         List<Long> offsets =
                 letters.stream().map(letter -> letter.place().offset()).toList();
@@ -85,7 +90,7 @@ final class Resending {
         for (Found letter : withoutOutdated(letters, target)) {
             ApplicationMessage message = letter.stored().message();
             PartitionQueue partition = target.partitionOf(message.topic());
-            // A partition that waits at its limit drops nothing.
+            // A partition that applies backpressure at its limit drops nothing, so it needs no check.
             String limit = partition.settings().waitsWhenFull()
                     ? null
                     : rooms.computeIfAbsent(partition, Room::new).claim(message);

@@ -14,10 +14,13 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What an operator can add to a partition without making it drop a message. Belongs to one request. */
+/**
+ * Tracks how much an operator can still add to a partition without making it drop a message. An instance serves one
+ * request.
+ */
 public final class Room {
 
-    /** An upper bound of the key that a bridge adds. */
+    /** An upper bound for the size of the record key that a bridge stores with a message. */
     private static final int KEY_BYTES = 128;
 
     private static final long MAX_MARGIN_BYTES = 64L << 20;
@@ -30,7 +33,9 @@ public final class Room {
     private long recordBytes;
     private long fileBytes;
 
-    /** No message of the request may be on its way to the partition. */
+    /**
+     * Measures the free space. All earlier writes of this request must have completed, or they would not be counted.
+     */
     public Room(PartitionQueue partition) {
         this.partition = partition;
         settings = partition.settings();
@@ -44,7 +49,7 @@ public final class Room {
 
     /** Reserves room for a message. Returns null, or else the limit that it would exceed. */
     public @Nullable String claim(ApplicationMessage message) {
-        // A full group must not use up the room of the others.
+        // Check the group's limit first, so that a message that it refuses does not use up the room of other groups.
         String problem = failure != null ? failure : claimInGroup(message);
         if (problem != null) {
             return problem;

@@ -22,7 +22,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a bridge or queue knows beyond its stored messages: why one is not delivered, or cannot be found. */
+/**
+ * Adds explanations to search results from the settings and status of a bridge or queue: why a message is not
+ * delivered, or why it cannot be found.
+ */
 final class SearchNotes {
 
     private final MessageQuery query;
@@ -61,7 +64,8 @@ final class SearchNotes {
         List<String> problems = state.connectors().stream()
                 .flatMap(connector -> Stream.ofNullable(connector.problem()))
                 .toList();
-        // The topics inside a batch are unrelated to the filter.
+        // A bridge that unpacks batches can store any topic: its filter matches the batch's topic, not the topics
+        // inside.
         List<TopicFilter> stored = settings.unbatch()
                 ? List.of()
                 : settings.filterTopic().all().stream()
@@ -87,7 +91,10 @@ final class SearchNotes {
         return new SearchNotes(query, null, stored, removed, List.of());
     }
 
-    /** Null if the state says everything. */
+    /**
+     * Why the remote refuses a queued message, or why a delivered one may not have arrived; null if there is nothing to
+     * add.
+     */
     @Nullable
     String detail(Match match) {
         StoredMessage found = match.found().stored();
@@ -111,7 +118,10 @@ final class SearchNotes {
                 .orElse(null);
     }
 
-    /** Lets the search notice a message whose remote topic is the one that the user has asked for. */
+    /**
+     * Makes the search look for a message whose remote topic matches the filter. The search compares source topics, so
+     * this allows a hint if the user has entered a remote topic by mistake.
+     */
     void prepare(MessageSearch search) {
         if (bridge != null && searchesEverywhere()) {
             TopicFilter filter = query.filter();

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A query, applied to the partitions of one running bridge or queue. Belongs to one request. */
+/** A query, applied to the partitions of one running bridge or queue. An instance serves one request. */
 final class Selection {
 
     private static final int BATCH_MESSAGES = 1_000;
@@ -88,7 +88,10 @@ final class Selection {
         return new MessageSearch(bounded, filter, query.cursor());
     }
 
-    /** The first of the query's {@link MessageQuery#similarFilters} that matches a message near the start. */
+    /**
+     * Finds a filter to suggest to the user: the first of {@link MessageQuery#similarFilters} that matches a message
+     * within the scan limit of one page.
+     */
     Optional<TopicFilter> similarFilter() {
         return query.similarFilters().stream()
                 .filter(topic -> {
@@ -100,7 +103,10 @@ final class Selection {
                 .findFirst();
     }
 
-    /** The result is never below the number of messages in the {@link #snapshot}. */
+    /**
+     * Counts the selected messages. The result can include messages that arrive during the count, but is never below
+     * the number in the {@link #snapshot}.
+     */
     Progress count(long maxScanned) {
         boolean continues = query.snapshot() != null || query.cursor() != null;
         if (continues || !filter.selectsAll()) {
@@ -115,7 +121,8 @@ final class Selection {
     }
 
     /**
-     * Applies an action to the messages of the {@link #snapshot}, in batches, so it never meets its own results.
+     * Applies an action to the selected messages, in batches. It covers only those in the {@link #snapshot}, so it
+     * never meets messages that the action itself has stored.
      *
      * @param action returns the number of messages that it has affected
      */

@@ -17,13 +17,18 @@ import org.springframework.web.server.ResponseStatusException;
  * Excludes from a selection every message that is stored later. As text, it lets a client act on exactly the messages
  * that it has counted or exported, and the service keeps no state for that.
  *
- * @param identity of the selection and the open partitions. In other partitions, the offsets mean other messages.
- * @param period fixed, because a step of the clock would select other messages
+ * @param identity a hash of the query and of the open partition objects. It is checked because the offsets would mean
+ *     other messages in other partitions.
+ * @param period the resolved range of arrival times. It is fixed here, because after a step of the clock the query's
+ *     times would select other messages.
  * @param ends the end offset of each partition
  */
 record Snapshot(long identity, Period period, List<Long> ends) {
 
-    /** Identity hash codes can repeat in another process. */
+    /**
+     * A random number that makes the identity specific to this process, because identity hash codes can repeat in
+     * another one.
+     */
     private static final long PROCESS = new SecureRandom().nextLong();
 
     static Snapshot take(MessageQuery query, Period period, List<PartitionQueue> partitions) {

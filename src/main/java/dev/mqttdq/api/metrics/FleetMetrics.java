@@ -96,7 +96,7 @@ public final class FleetMetrics implements MultiCollector {
         return ALL.stream().map(Metric::name).toList();
     }
 
-    /** A value of NaN omits the site. */
+    /** Defines a metric with one sample per site. A site whose value is NaN gets no sample. */
     private static Metric ofSites(String suffix, String help, ToDoubleBiFunction<FleetView, Site> value) {
         return new Metric(
                 "mqtt_dq_site_" + suffix,

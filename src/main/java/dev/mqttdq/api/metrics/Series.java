@@ -64,7 +64,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
 
     private static final Each<Entry<String, Long>> LINK = SERVICE.each("remote", Series::linkBytes, Entry::getKey);
 
-    // Every status and reason has a line from the start, so that rates are correct from the first change.
+    // Every status and reason has a line from the start, even at 0, so that Prometheus sees its first increase.
     private static final Each<Entry<String, Long>> STATUS = BRIDGE.each(
             "status",
             bridge -> Stream.of(BridgeStatus.values())
@@ -91,7 +91,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     .toList(),
             Entry::getKey);
 
-    /** The prefix of exactly those series that the plugin also has. */
+    /** The name prefix of exactly those series that the EMQX plugin also has. */
     public static final String OF_PLUGIN = PluginApi.PLUGIN + "_";
 
     public static final List<Series<?>> ALL = List.of(
@@ -403,7 +403,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
      */
     private static double freeBytes(Now now) {
         if (now.configuration().configuration().engine().isKafka()) {
-            // The local volume holds no messages.
+            // With Kafka, the local volume holds no messages, so the line is omitted.
             return Double.NaN;
         }
         long own = now.configuration().configuration().dataDir().toFile().getUsableSpace();
@@ -446,7 +446,7 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
     private record Found<T>(T it, Tags tags) {}
 
     /**
-     * All objects of one kind.
+     * Selects all objects of one kind from a snapshot, such as all bridges. A series has one line for each of them.
      *
      * @param labels the names of the tags that distinguish them
      */

@@ -14,8 +14,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * Registers the lines of {@link Series} as meters. Meters are added and removed with their bridges and queues, so none
- * becomes stale. A scrape gets all values from one snapshot that is at most a second old. Between scrapes, many lines
- * are refreshed less often, so that the cost of an idle service does not grow with them.
+ * becomes stale. A scrape gets all values from one snapshot that is at most a second old. Between scrapes, the refresh
+ * interval grows with the number of lines, so that an idle service with many of them uses no more CPU.
  */
 public final class SeriesMeters {
 
@@ -47,7 +47,7 @@ public final class SeriesMeters {
         }
     }
 
-    /** Call it before a scrape. */
+    /** Refreshes the values unless the last tick has done so. Call it before a scrape. */
     public synchronized void refreshIfStale() {
         if (skippedSeconds > 0) {
             refresh();

@@ -13,7 +13,10 @@ import java.util.List;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Reports the current server of each broker that has fallback servers: as a metric, and as a warning if it is one. */
+/**
+ * Reports which server is in use for each broker that has fallback servers. It does so as a metric, and also as a
+ * warning while that server is a fallback.
+ */
 @Component
 public final class ServersInUse implements RuntimeWarnings {
 

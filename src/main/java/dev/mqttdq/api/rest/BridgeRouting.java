@@ -11,7 +11,7 @@ import org.springframework.stereotype.Component;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import tools.jackson.databind.JsonNode;
 
-/** Forwards requests about a bridge to its owner. */
+/** Forwards requests about a bridge to its owner, the instance that runs it. */
 @Component
 public class BridgeRouting extends OwnerRouting {
     private final BridgeOwners owners;
@@ -25,7 +25,7 @@ public class BridgeRouting extends OwnerRouting {
     public void addInterceptors(InterceptorRegistry registry) {
         registry.addInterceptor(this)
                 .addPathPatterns(PluginApi.BASE + "/bridges/*/**", PluginApi.BASE + "/orphans/*")
-                // An export reads from the owner page by page.
+                // An export does not fit into one forwarded response, so it reads from the owner page by page.
                 .excludePathPatterns(
                         PluginApi.BASE + "/bridges/*/settings",
                         PluginApi.BASE + "/bridges/*/messages/export",
@@ -53,7 +53,11 @@ public class BridgeRouting extends OwnerRouting {
         return owners.send(bridge, request);
     }
 
-    /** @param path below the plugin API's base */
+    /**
+     * Sends a GET to the bridge's owner, and returns the JSON of the response.
+     *
+     * @param path the path, relative to {@link PluginApi#BASE}
+     */
     public JsonNode read(String bridge, String path, HttpServletRequest request) {
         return get(bridge, PluginApi.BASE + path, request);
     }

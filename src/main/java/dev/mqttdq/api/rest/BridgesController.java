@@ -31,7 +31,10 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
-/** The endpoints beyond the plugin's API: the data of the web UI, and the operations on a bridge of this instance. */
+/**
+ * The endpoints that the EMQX plugin's API does not have: the data of the web UI, and the operations on a bridge of
+ * this instance.
+ */
 @RestController
 @RequestMapping(PluginApi.BASE)
 public class BridgesController {

@@ -64,8 +64,8 @@ import tools.jackson.databind.annotation.JsonNaming;
 
 /**
  * Reads and replaces the configuration of this instance. With the entity tag in {@code If-Match}, a write cannot
- * overwrite a concurrent change, whether it is active or not (RFC 9110 section 13.1.1). The generation alone detects
- * only changes since startup.
+ * overwrite a concurrent change, whether it is active or not (RFC 9110 section 13.1.1). The generation number would not
+ * be enough for that, because it counts only the changes since startup.
  */
 @RestController
 @RequestMapping(PluginApi.BASE)
@@ -216,7 +216,11 @@ class ConfigurationController {
                         .toList()));
     }
 
-    /** The rebuilt and renamed bridges that leave a broker for a moment. The listener holds messages meanwhile. */
+    /**
+     * The names of the bridges that disconnect from their source broker for a moment, because the change rebuilds or
+     * renames them. A bridge whose source is the built-in listener is not included, because the listener keeps its
+     * messages meanwhile.
+     */
     private static List<String> sourceReconnects(Configuration active, ConfigurationWriter.Change change) {
         return Stream.concat(change.diff().bridges(Kind.REBUILD).stream(), change.renamed().keySet().stream())
                 .filter(name -> {
@@ -260,7 +264,10 @@ class ConfigurationController {
                 .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND, "Version not found"));
     }
 
-    /** Names the queued messages that pass to another bridge, which is no loss. */
+    /**
+     * Describes the queued messages that a bridge takes over through the change, from its former name or from an
+     * orphaned queue (one that a removed bridge has left). These are notices, because no message is lost.
+     */
     private Stream<String> messagesOf(List<BridgeSnapshot> before, ConfigurationWriter.Change change) {
         Stream<String> known = before.stream()
                 .filter(bridge -> bridge.counts().enqueue() > bridge.counts().dequeue())
@@ -307,7 +314,7 @@ class ConfigurationController {
         return PluginApi.json(routes);
     }
 
-    /** Applies settings that need not be saved yet to a sample topic. */
+    /** Shows the remote topic that the given settings would make of a sample topic. The settings need not be saved. */
     @GetMapping("/route/preview")
     ResponseEntity<TopicPreview> preview(
             @RequestParam String topic,
@@ -318,7 +325,8 @@ class ConfigurationController {
             Route.requireTopicName(topic);
             String stripped = stripPrefix.isEmpty() ? topic : new TopicPrefix(stripPrefix).strip(topic);
             TopicTemplate template = new TopicTemplate(remoteTopic);
-            // Bound to a list, a single filter would be split at its commas.
+            // Read the filters from the raw parameters. If they were bound to a list, Spring would split a single
+            // filter at its commas.
             String problem = selectionProblem(
                             topic,
                             parameters.getOrDefault("filter_topic", List.of()),
@@ -338,7 +346,9 @@ class ConfigurationController {
         return exclusions.stream().filter(matches).findFirst().map(filter -> "exclude_topic has " + filter);
     }
 
-    /** Applies settings that need not be saved yet to a sample payload, as if it arrived now. */
+    /**
+     * Shows a sample payload with the arrival time added, as if it arrived now. The given settings need not be saved.
+     */
     @GetMapping("/route/preview/payload")
     ResponseEntity<PayloadPreview> previewPayload(
             @RequestParam String payload,

@@ -114,7 +114,8 @@ class ConnectionTestController {
             ConnectionSettings unsaved = session(settings, settings.protoVer(), settings.clientidPrefix());
             return runLimited(() -> ConnectionTester.runWithoutLogin(network, unsaved, nanoTime));
         }
-        // Other settings, such as session_expiry_s = 0, would replace the running connection and could end its session.
+        // If an active connection has the same client ID and credentials, test with its settings. The test takes over
+        // that connection, and other settings, such as session_expiry_s = 0, could end its session.
         settings = running == null ? settings : running;
         // Use the settings of the remote's first bridge, but another client ID, so that no connection is taken over.
         Optional<BridgeSettings> user = configuration.bridges().values().stream()
@@ -136,8 +137,8 @@ class ConnectionTestController {
     }
 
     /**
-     * The active broker with the same exact client ID. Its server may differ, because one broker can have several
-     * addresses.
+     * Finds the active broker settings with the same fixed {@code clientid} as the candidate; null if there are none.
+     * The server is not required to match, because one broker can have several addresses.
      */
     private @Nullable BrokerSettings runningWithClientIdOf(BrokerSettings candidate) {
         String clientId = candidate.link().clientid();

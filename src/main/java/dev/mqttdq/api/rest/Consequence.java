@@ -13,10 +13,14 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** One effect of a change on one store. If several settings have it, the strictest decides. Not thread-safe. */
+/**
+ * Estimates and describes one effect of a configuration change on one set of stored messages, such as how many queued
+ * messages of a bridge it drops. If several settings have that effect, the one that affects the most messages of a
+ * partition gives the count. Not thread-safe.
+ */
 final class Consequence {
 
-    /** Part of a description that has no number. */
+    /** The words that a description contains if the messages could not be counted. */
     static final String UNCOUNTED = "they cannot be counted here";
 
     private final String subject;
@@ -25,7 +29,7 @@ final class Consequence {
     private final Supplier<StoredMessages> store;
     private final Map<String, ToLongFunction<DropEstimate>> bySetting = new LinkedHashMap<>();
 
-    /** Such as "Bridge up", "drops" and "queued messages". */
+    /** The three texts are parts of the description, such as "Bridge up", "drops" and "queued messages". */
     Consequence(String subject, String verb, String contents, Supplier<StoredMessages> store) {
         this.subject = subject;
         this.verb = verb;
@@ -40,7 +44,7 @@ final class Consequence {
         return this;
     }
 
-    /** Empty if no message is affected. */
+    /** Describes the effect in one sentence; empty if no message is affected. */
     Optional<String> describe() {
         if (bySetting.isEmpty()) {
             return Optional.empty();
@@ -65,7 +69,10 @@ final class Consequence {
                 .formatted(subject, verb, affected, total, contents, String.join(", ", causes)));
     }
 
-    /** Adds the settings that affect anything to the causes. */
+    /**
+     * Returns the largest number of messages that any one setting affects in this partition. Adds each setting that
+     * affects at least one message to {@code causes}.
+     */
     private long strictest(DropEstimate partition, Set<String> causes) {
         long largest = 0;
         for (Map.Entry<String, ToLongFunction<DropEstimate>> setting : bySetting.entrySet()) {

@@ -82,7 +82,7 @@ class DiagnosticsController {
                         .build()
                         .toString());
         try (ZipOutputStream zip = new ZipOutputStream(response.getOutputStream())) {
-            // First, so that it shows the service before the other parts have run.
+            // The thread dump comes first, so that collecting the other parts cannot change what it shows.
             add(zip, "threads.txt", DiagnosticsController::threadDump);
             add(zip, "version.json", () -> json(version(configuration)));
             add(
@@ -122,7 +122,7 @@ class DiagnosticsController {
         return JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValueAsString(value) + "\n";
     }
 
-    /** Omits the command line and the environment, which can hold secrets. */
+    /** Describes the build and the platform. It omits the command line and the environment, which can hold secrets. */
     private static ObjectNode version(Configuration configuration) {
         return PluginApi.object()
                 .put("version", BuildInfo.CURRENT.version())
@@ -147,7 +147,10 @@ class DiagnosticsController {
         return tree;
     }
 
-    /** {@link ThreadInfo#toString} would cut each stack after eight frames. */
+    /**
+     * Formats the stacks of all threads. It does not use {@link ThreadInfo#toString}, which cuts a stack after eight
+     * frames.
+     */
     private static String threadDump() {
         StringBuilder dump = new StringBuilder();
         for (ThreadInfo thread : ManagementFactory.getThreadMXBean().dumpAllThreads(false, false)) {

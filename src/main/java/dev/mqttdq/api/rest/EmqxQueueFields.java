@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /** Adapts JSON bodies so that clients written for EMQX's queue API work unchanged. */
 final class EmqxQueueFields {
 
-    /** Tuning of EMQX's own storage and consumer processes. */
+    /** The fields that tune EMQX's own storage and consumer processes, and so have no meaning here. */
     private static final Set<String> UNSUPPORTED = Set.of(
             "regular_queue_retention_period",
             "ping_interval",
@@ -51,8 +51,10 @@ final class EmqxQueueFields {
     }
 
     /**
-     * A client that edits a response sends each limit under both names, so the one that it changed wins. Two different
-     * changes are left for validation to reject. Without current settings, our own name wins.
+     * Removes one name of each limit that the body has under both our name and EMQX's alias. That happens when a client
+     * edits a response and sends it back, so the value that differs from the current one is kept. If the client changed
+     * both to different values, both stay and validation rejects them. For a new queue, which has no current settings,
+     * our name is kept.
      */
     static void resolveLimitAliases(Map<String, Object> body, Map<String, Object> current) {
         Map<?, ?> limits = limits(body);

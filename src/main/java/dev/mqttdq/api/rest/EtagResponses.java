@@ -21,7 +21,8 @@ class EtagResponses {
 
     /**
      * Matches the time-dependent fields. Their values contain no comma or quote, and quotes inside JSON strings are
-     * escaped. Pings change the byte counts of the links.
+     * escaped. The byte counts of the links are among them, because MQTT pings increase them even while no message
+     * flows.
      */
     private static final Pattern PASSING =
             Pattern.compile("\"(uptime_seconds|oldest_age_ms|free_bytes|full_at|drained_at|per_minute)\":[^,}]*"

@@ -90,7 +90,7 @@ class FleetController {
                 rows));
     }
 
-    /** The name is in the query, because it can contain slashes. */
+    /** Removes a site from the list. Its name is a query parameter, because it can contain slashes. */
     @DeleteMapping(PluginApi.BASE + "/fleet")
     ResponseEntity<Void> remove(@RequestParam(defaultValue = "") String name) {
         try {
@@ -105,7 +105,10 @@ class FleetController {
         }
     }
 
-    /** The sort is stable, so that equal sites stay worst first. */
+    /**
+     * Parses the {@code sort} parameter; a leading minus means descending. The caller's sort is stable, so sites with
+     * equal values stay in their previous order, worst first.
+     */
     private static Comparator<Site> order(String sort) {
         boolean descending = sort.startsWith("-");
         return Stream.of(SiteOrder.values())
@@ -124,7 +127,10 @@ class FleetController {
                 || (report != null && report.version().toLowerCase(Locale.ROOT).contains(text));
     }
 
-    /** A fallback server is named, although it does not degrade the site. */
+    /**
+     * The text that explains the site's status. It also mentions a fallback server in use, although that does not make
+     * the site degraded.
+     */
     private static @Nullable String reason(Site site) {
         String cause = site.reason() == null ? site.behind() : site.reason();
         return Stream.of(cause, site.instance().fallback())

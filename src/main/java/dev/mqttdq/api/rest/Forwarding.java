@@ -21,7 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
 public final class Forwarding {
     private static final int MAX_BODY_BYTES = 1 << 20;
 
-    /** A part of an import, whose last line can be the largest storable message in Base64. */
+    /**
+     * The largest body of one part of an import. It allows for a last line with the largest storable message in Base64.
+     */
     private static final int MAX_IMPORT_BYTES =
             Imported.MAX_PART_BYTES + (int) (PartitionQueues.largestRecordBytes() / 2 * 3);
 
@@ -58,7 +60,7 @@ public final class Forwarding {
                         .toList());
     }
 
-    /** A GET with the user and roles of the caller. */
+    /** Creates a GET request for a peer, with the user and roles of the caller. */
     public static Request get(String path, HttpServletRequest request) {
         Request caller = request(request, new byte[0]);
         return new Request("GET", path, null, caller.body(), caller.user(), caller.roles());
@@ -76,7 +78,9 @@ public final class Forwarding {
         response.getOutputStream().write(peerResponse.body());
     }
 
-    /** An error response becomes an exception. */
+    /**
+     * Parses the body of a peer's response. An error response becomes an exception with the same status and message.
+     */
     public static JsonNode json(Response peerResponse) {
         JsonNode body = JsonMapper.shared().readTree(peerResponse.body());
         if (peerResponse.status() != HttpStatus.OK.value()) {

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The listener of this instance. */
+/** The endpoints for this instance's listener, the built-in MQTT port for publishers and consumers. */
 @RestController
 @RequestMapping(PluginApi.BASE)
 class ListenerController {
@@ -43,7 +43,10 @@ class ListenerController {
                 listener.view(search, Paging.asked(limit, DEFAULT_LIMIT, null).limit()));
     }
 
-    /** Lets the web UI put a user into the configuration without its password. */
+    /**
+     * Hashes a password, so that the web UI can add a user to the configuration without writing the password in plain
+     * text.
+     */
     @PostMapping("/listener/hash")
     ResponseEntity<Map<String, String>> hash(InputStream body) throws IOException {
         String password = passwordIn(body.readNBytes(MAX_BODY_BYTES));
@@ -61,7 +64,7 @@ class ListenerController {
                     .stringValueOpt()
                     .orElse("");
         } catch (JacksonException e) {
-            // The parser's message would quote the password.
+            // Do not pass on the parser's message, because it would quote the password.
             throw badRequest("Expected JSON with the text field password");
         }
     }

@@ -41,8 +41,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
 /**
- * Says before a change what it does to stored messages: which it drops, dead-letters, leaves behind or sends elsewhere.
- * It logs the same when the change is applied. The listener's methods belong to the configuration's thread.
+ * Predicts what a configuration change does to stored messages: which ones it drops, dead-letters, sends elsewhere, or
+ * leaves in an <i>orphaned queue</i>, which is a backlog that no bridge delivers any more. It logs the same findings
+ * when the change is applied. Only the configuration thread may call the methods of {@link ConfigurationListener}.
  */
 @Component
 final class LossForecast implements ConfigurationListener {
@@ -180,14 +181,18 @@ final class LossForecast implements ConfigurationListener {
                 .formatted(bridge.name(), stored, cause, remedy));
     }
 
-    /** An orphan is not open, so only the settings that could cut it are named. */
+    /**
+     * Warns about each orphaned queue that a bridge takes over through the change while it has limits that may drop
+     * messages. An orphaned queue is not open, so its messages cannot be counted, and the warning only names the
+     * limits.
+     */
     private List<String> ofRecoveries(Configuration active, Configuration candidate) {
         List<String> losses = new ArrayList<>();
         for (BridgeSettings next : candidate.bridges().values()) {
             BridgeSettings present = active.bridges().get(next.name());
             List<String> limits = writtenLimits(next);
             Set<String> names = recoveredNames(present, next);
-            // Listing the orphans reads their volumes, which may hang.
+            // List the orphaned queues only if necessary, because that reads their volumes, which may hang.
             if (next.enable() && !limits.isEmpty() && !names.isEmpty()) {
                 bridges.orphans().stream()
                         .map(OrphanQueue::bridge)
@@ -202,7 +207,9 @@ final class LossForecast implements ConfigurationListener {
         return losses;
     }
 
-    /** The names of the orphans that the bridge would take over only after the change. */
+    /**
+     * The names under which the bridge looks for an orphaned queue to take over after the change, but not before it.
+     */
     private static Set<String> recoveredNames(@Nullable BridgeSettings present, BridgeSettings next) {
         Set<String> names = new HashSet<>();
         if (present == null || !present.queue().baseDir().equals(next.queue().baseDir())) {
@@ -246,13 +253,19 @@ final class LossForecast implements ConfigurationListener {
                 .describe();
     }
 
-    /** With another number of partitions, the present ones become an earlier generation, which has no size limit. */
+    /**
+     * Whether the change lowers the size limit of the present partitions. It does not if their number changes too: the
+     * bridge then creates new partitions, and drains the present ones without a size limit.
+     */
     private boolean lowersSizeLimit(BridgeSettings present, BridgeSettings next) {
         return next.bufferPoolSize() == present.bufferPoolSize()
                 && sizeLimit(next.queue()) < sizeLimit(present.queue());
     }
 
-    /** An automatic limit on disk keeps the size that a partition has reached. */
+    /**
+     * The size at which a partition drops messages. The limit {@code auto} counts as unlimited with the disk engine,
+     * because it never falls below the size that a partition has already reached.
+     */
     private long sizeLimit(StorageSettings queue) {
         boolean grows = queue.hasAutomaticLimit() && !isOnKafka();
         return grows ? Long.MAX_VALUE : dropsAbove(queue.whenFull(), queue.maxTotalBytes());
@@ -278,7 +291,10 @@ final class LossForecast implements ConfigurationListener {
                 .describe();
     }
 
-    /** Messages that were stored without a deadline have no known age, so they are all late. */
+    /**
+     * Predicts the messages that a new or shorter {@code deadline} dead-letters. If the bridge had no deadline, that is
+     * all of them, because a message that was stored without one has no known age and counts as late.
+     */
     private Optional<String> ofDeadline(BridgeSettings present, BridgeSettings next) {
         return onBacklog(present, "dead-letters")
                 .addIf(
@@ -288,7 +304,11 @@ final class LossForecast implements ConfigurationListener {
                 .describe();
     }
 
-    /** Removing another bridge can also withdraw topics that this one has excluded before. */
+    /**
+     * Predicts the queued messages that {@code exclude_topic} withdraws from delivery. An exclusion spares queued
+     * messages while another bridge sends their topics to the same remote, so removing that other bridge can withdraw
+     * them too.
+     */
     private Optional<String> ofExclusions(BridgeSettings present, BridgeSettings next, Configuration candidate) {
         Configuration active = configurations.current();
         Predicate<ApplicationMessage> withdrawn =
@@ -318,7 +338,7 @@ final class LossForecast implements ConfigurationListener {
         BrokerSettings before = present.remote();
         BrokerSettings after = next.remote();
         boolean otherServer = !before.server().equals(after.server());
-        // A user name can be a secret.
+        // The text does not name the account, because a user name can be a secret.
         String destination = otherServer ? "the server " + after.displayName() : "another account";
         return onBacklog(present, "redirects")
                 .addIf(otherServer, "server", DropEstimate::messages)
@@ -327,7 +347,10 @@ final class LossForecast implements ConfigurationListener {
                 .map(finding -> finding + "; they are sent to " + destination);
     }
 
-    /** The limits are as written: negative for {@code auto}. */
+    /**
+     * Predicts the dead letters that a changed size limit drops. {@code present} and {@code next} are the limits as
+     * configured, in which a negative value means {@code auto}.
+     */
     private Optional<String> ofDeadLetters(
             String subject, String setting, long present, long next, Supplier<QueueContents> contents) {
         long limit = StorageSettings.deadLetterBytes(next);
@@ -364,7 +387,7 @@ final class LossForecast implements ConfigurationListener {
                         .orElse(new StoredMessages(List.of())));
     }
 
-    /** The queued messages that have a valid topic at the remote now, and none after the change. */
+    /** Predicts the queued messages that have a valid topic at the remote now, but none after the change. */
     private Optional<String> ofTopics(BridgeSettings present, BridgeSettings next) {
         boolean canFail = next.remoteTopic().selectsLevels() || next.remote().profile() != null;
         boolean sameProfile = present.remote().profile() == next.remote().profile()
@@ -397,7 +420,7 @@ final class LossForecast implements ConfigurationListener {
         return "they become dead letters, or stay queued once those are nearly full";
     }
 
-    /** Any thread may call. */
+    /** Predicts what new settings do to the messages and dead letters of a message queue. Any thread may call this. */
     List<String> ofQueue(MessageQueueSettings present, MessageQueueSettings next) {
         String name = present.name();
         String subject = "Queue " + name;

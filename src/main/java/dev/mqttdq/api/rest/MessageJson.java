@@ -18,10 +18,13 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON form of a message, as the caller's payload rights allow. */
+/**
+ * Converts messages to their JSON form. If {@code redacted} is set, because the caller may not read payloads, it omits
+ * the payload, the correlation data and the user properties.
+ */
 public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted, boolean export) {
 
-    /** For a list, with the start of each payload. */
+    /** Creates a converter for a list, which shows only the first {@code maxPayloadBytes} of each payload. */
     public MessageJson(MessageClock clock, int maxPayloadBytes, boolean redacted) {
         this(clock, maxPayloadBytes, redacted, false);
     }
@@ -41,7 +44,10 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
         return view(found.place().toString(), message, message.payload().length, letter, null);
     }
 
-    /** A replayed message is stored with the time of the replay, and with the expiry that was left then. */
+    /**
+     * Restores the original arrival time and expiry interval of a message. They differ for a replayed message, which is
+     * stored with the time of the replay and with the expiry that was left then.
+     */
     private static ApplicationMessage asFirstReceived(StoredMessage stored) {
         ApplicationMessage message = stored.message();
         long arrival = stored.firstArrivalMillis();
@@ -65,7 +71,11 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
                 clock.toWallTime(entry.deliveredAtMillis()));
     }
 
-    /** @param size of the original payload, of which a tail keeps only the start */
+    /**
+     * Converts a message for a live tail.
+     *
+     * @param size the size of the original payload, of which a tail keeps only the start
+     */
     MessageView tailed(ApplicationMessage message, int size) {
         return view(null, message, size, null, null);
     }
@@ -103,18 +113,28 @@ public record MessageJson(MessageClock clock, int maxPayloadBytes, boolean redac
                 null);
     }
 
-    /** JSON takes six bytes for each of these, which could make a line too long to import. */
+    /**
+     * Whether JSON needs a six-byte escape for this character. An export uses Base64 for such payloads, because the
+     * escapes could make a line too long to import.
+     */
     private static boolean needsLongEscape(int character) {
         return Character.isISOControl(character) && character != '\t' && character != '\n' && character != '\r';
     }
 
-    /** An export has the time that a remote would get. A list has that of the present clock, as a search takes it. */
+    /**
+     * The arrival time to show. An export has the time at which the message originally arrived, which is also what a
+     * remote would get. A list converts it to the present system clock, which may have been set since, so that it
+     * matches the times that a search accepts.
+     */
     private Instant arrival(ApplicationMessage message) {
         long stamp = message.arrivedAtMillis();
         return export ? Instant.ofEpochMilli(clock.originalTime(stamp)) : clock.toWallTime(stamp);
     }
 
-    /** User properties and correlation data are application data, like the payload. */
+    /**
+     * Converts the MQTT 5 properties. User properties and correlation data are redacted like the payload, because they
+     * are application data too.
+     */
     private MessageView.Properties properties(MessageProperties properties) {
         byte[] correlation = properties.correlationData();
         return new MessageView.Properties(

@@ -33,8 +33,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The endpoints for dashboards and scripts written for the plugin, with exactly its fields. Each response aggregates
- * all nodes, which query each other at {@link NodeCodec#PATH}.
+ * The endpoints for dashboards and scripts that were written for the EMQX plugin, with exactly its fields. Each
+ * response aggregates all nodes, which query each other at {@link NodeCodec#PATH}.
  */
 @RestController
 @RequestMapping(PluginApi.BASE)

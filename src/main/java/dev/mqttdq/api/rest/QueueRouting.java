@@ -68,7 +68,7 @@ public class QueueRouting extends OwnerRouting {
                         PluginApi.ROOT + "/message_queues/queues/*")
                 // An export does not fit into one forwarded response, so it reads from the owner page by page.
                 .excludePathPatterns(PluginApi.ROOT + "/queue/*/messages/export")
-                // The view of a group has parts from several instances.
+                // The view of a message group is not forwarded, because it is assembled from several instances.
                 .excludePathPatterns(PluginApi.ROOT + "/queue/*/group");
     }
 
@@ -95,7 +95,10 @@ public class QueueRouting extends OwnerRouting {
                 relays.problems()));
     }
 
-    /** Whether the queue exists at its owner. Fails if the owner cannot say. */
+    /**
+     * Whether the queue exists at its owner. Throws if the owner is unreachable or responds with another error than
+     * 404.
+     */
     boolean exists(String queue, HttpServletRequest request) {
         if (instances.ownerOf(queue) == Owner.THIS) {
             return queues.find(queue).isPresent();
@@ -111,7 +114,11 @@ public class QueueRouting extends OwnerRouting {
         }
     }
 
-    /** @param path below {@code /api/v5} */
+    /**
+     * Sends a GET to the queue's owner, and returns the JSON of the response.
+     *
+     * @param path the path, relative to {@code /api/v5}
+     */
     public JsonNode read(String queue, String path, HttpServletRequest request) {
         return get(queue, PluginApi.ROOT + path, request);
     }
@@ -138,7 +145,10 @@ public class QueueRouting extends OwnerRouting {
         return instances.shareStorage() && instances.ownerOf(queue) != Owner.UNKNOWN;
     }
 
-    /** The responses of all peers by address; empty for a request that a peer forwarded. */
+    /**
+     * Sends the request to all peers, and returns their responses by address. A request that a peer has forwarded is
+     * not sent on, so the result is empty.
+     */
     Map<String, CompletableFuture<Response>> ofOthers(HttpServletRequest request, byte[] body) {
         return Forwarding.isForwarded(request) ? Map.of() : instances.sendToPeers(Forwarding.request(request, body));
     }
@@ -178,8 +188,9 @@ public class QueueRouting extends OwnerRouting {
                 failed.add(new FailedNode(other.getKey(), PeerException.deepest(e)));
             }
         }
-        // During a takeover several instances list a queue. Only its owner names a node, and without one, only its
-        // last owner knows the backlog.
+        // While a queue moves to another instance, several instances list it. Prefer the entry with a node, which only
+        // the owner sets. If there is no owner, prefer the entry with the most messages enqueued, because only the last
+        // owner knows the backlog.
         BinaryOperator<JsonNode> bestInformed =
                 BinaryOperator.maxBy(Comparator.<JsonNode, Boolean>comparing(queue -> queue.has("node"))
                         .thenComparingLong(queue -> queue.at("/stats/enqueued").asLong(0)));

@@ -86,7 +86,7 @@ class QueuesController {
     private static final String FORMER_NAMES = "former_names";
     private static final int DEFAULT_LIMIT = 100;
 
-    /** Keeps the headers within the web server's 8 KB. */
+    /** The most warnings that are sent as headers. It keeps the headers within the web server's limit of 8 KB. */
     private static final int MAX_WARNING_HEADERS = 10;
 
     /** Maximum size of a request body in bytes; no legitimate queue definition is larger. */
@@ -172,8 +172,9 @@ class QueuesController {
     }
 
     /**
-     * The clients of a renamed queue may still use its former name, and would get no more of its messages. Taking that
-     * name therefore needs the caller's consent, and yields a warning.
+     * Checks whether this name is the former name of another, renamed queue. Clients of that queue may still use the
+     * name, and would get no more of its messages. Reusing it therefore requires {@code take_over=true}, and returns a
+     * warning.
      *
      * @param claimant the present name of the queue that takes the name; null for a new one
      */
@@ -254,7 +255,7 @@ class QueuesController {
         return update(name, request, false);
     }
 
-    /** Changes only what the body names. */
+    /** Changes only the settings that the body contains. */
     @PatchMapping({QUEUE, QUEUE_TOO})
     ResponseEntity<Map<String, Object>> change(@PathVariable String name, HttpServletRequest request)
             throws IOException {
@@ -311,7 +312,7 @@ class QueuesController {
                 .findFirst()
                 .orElseThrow(() -> badRequest("sort must be name, backlog or age"));
         if (order != GroupQuery.Order.NAME) {
-            // A ranking changes between two requests, so it has only one page.
+            // The order by backlog or age can change between two requests, so only its first page is available.
             if (cursor != null) {
                 throw badRequest("cursor requires sort=name");
             }
@@ -319,7 +320,8 @@ class QueuesController {
                     queues.contents(name).groups(new GroupQuery("", search, order, paging.limit()));
             return PluginApi.json(new QueueGroups(top, new PageMeta(false, null, List.of())));
         }
-        // The cursor is the lowest name after the last one, because a group's name may be empty.
+        // The cursor is the last name plus a NUL, which is the lowest name that can follow it, and the query starts at
+        // the cursor inclusively. An exclusive cursor could not start at a group whose name is empty.
         List<QueueGroups.Group> found =
                 queues.contents(name).groups(new GroupQuery(paging.after(), search, order, paging.limit() + 1));
         Paging.Page<QueueGroups.Group> page = paging.select(found, group -> group.group() + '\0', false);
@@ -412,7 +414,7 @@ class QueuesController {
             if (JSON.readValue(bytes, Object.class) instanceof Map<?, ?> map) {
                 Map<String, Object> body = new LinkedHashMap<>();
                 map.forEach((key, value) -> body.put(String.valueOf(key), value));
-                // A client may send back the queue that it has read.
+                // Ignore this read-only field, because a client may send back the queue that it has read.
                 body.remove(FORMER_NAMES);
                 return body;
             }

@@ -12,7 +12,10 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
-/** Receives the operator's answer to a change of this instance's node name. */
+/**
+ * Lets an operator say, after this instance's node name has changed, whether the site was renamed or is a copy of
+ * another site. That decides whether it may continue the broker sessions of the former name (see {@link NameChange}).
+ */
 @RestController
 @RequestMapping(PluginApi.BASE + "/site")
 class SiteController {

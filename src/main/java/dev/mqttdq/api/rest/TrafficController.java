@@ -38,9 +38,9 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The traffic of a bridge: its heaviest topics, and its messages as they are delivered. With the Kafka engine,
- * {@link BridgeRouting} sends the request to the owner. In a cluster on disks, each instance delivers a share, so their
- * results are combined.
+ * The traffic of a bridge: its busiest topics, and its messages as they are delivered. With the Kafka engine,
+ * {@link BridgeRouting} sends the request to the instance that owns the bridge. In a cluster with the disk engine, each
+ * instance delivers a share of the messages, so their results are combined.
  */
 @RestController
 @RequestMapping(PluginApi.BASE + "/bridges/{bridge}")
@@ -139,7 +139,10 @@ class TrafficController {
                 messages, missed, gap, String.join(CURSOR_SEPARATOR, cursors), node.instance(), others.failed()));
     }
 
-    /** One response from each other instance. */
+    /**
+     * Sends the query to all other instances, and keeps one response from each. It asks nobody if the request is for
+     * this instance only, or with the Kafka engine.
+     */
     private PeerRequests.Responses askPeers(boolean local, String bridge, String query, HttpServletRequest request) {
         if (local || configurations.current().configuration().engine().isKafka()) {
             return PeerRequests.Responses.NONE;

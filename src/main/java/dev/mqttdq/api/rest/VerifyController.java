@@ -24,7 +24,10 @@ class VerifyController {
 
     private static final int DEFAULT_COUNT = 5;
 
-    /** This count exceeds the default queue of any common broker. */
+    /**
+     * The default count for a test of how many messages the source broker keeps for a disconnected session. It exceeds
+     * the default queue limit of any common broker.
+     */
     private static final int DEFAULT_FIRST_HOP_COUNT = 2_500;
 
     private final Verifier verifier;

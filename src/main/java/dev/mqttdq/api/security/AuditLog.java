@@ -92,9 +92,12 @@ public class AuditLog {
         return PluginApi.json(PluginApi.object().putPOJO("changes", latest));
     }
 
-    /** Records a request. Those that change something are recorded without this call. */
+    /**
+     * Records a request. The security filter calls this for every change, so a controller needs to call it only for a
+     * read, such as an export.
+     */
     public void note(HttpServletRequest request) {
-        // Viewers read this log, and a search text is part of a payload.
+        // Mask the search text, because it reveals part of a payload, and viewers can read this log.
         String query = request.getQueryString() == null
                 ? ""
                 : SEARCH_TEXT.matcher("?" + request.getQueryString()).replaceAll("******");
@@ -126,7 +129,10 @@ public class AuditLog {
         }
     }
 
-    /** A large import has thousands of parts. One entry a minute keeps them from displacing the other changes. */
+    /**
+     * Whether the entry is a further part of an import that was recorded within the last minute. Such entries are not
+     * stored, because the thousands of parts of a large import would displace the other changes.
+     */
     private boolean continuesImport(AuditEvent entry) {
         Matcher request = IMPORT.matcher(entry.action());
         if (!request.lookingAt()) {
@@ -142,7 +148,10 @@ public class AuditLog {
         return false;
     }
 
-    /** Sent messages have a limit of their own, so that a script cannot displace the other changes. */
+    /**
+     * Removes the oldest entries beyond the limits. Entries for sent messages have a separate limit, so that a script
+     * that sends many cannot displace the other changes.
+     */
     private static <T> void trim(Deque<T> oldestFirst, Predicate<T> isSend) {
         int sends = 0;
         int others = 0;

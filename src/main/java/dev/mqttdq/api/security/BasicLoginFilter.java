@@ -83,7 +83,7 @@ final class BasicLoginFilter extends OncePerRequestFilter {
             return;
         }
         AsyncContext later = request.startAsync();
-        // Expires before the server's timeout for asynchronous requests.
+        // This timeout expires before the server's own timeout for asynchronous requests.
         var unused = check.completeOnTimeout(Outcome.BUSY, PATIENCE_SECONDS, TimeUnit.SECONDS)
                 .thenAccept(outcome -> {
                     if (user != null && outcome == Outcome.ADMITTED) {

@@ -20,8 +20,8 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetails;
 
 /**
- * The operators and viewers of the password files. Every request looks up its account here, and a tail is a series of
- * requests, so a removed or changed password needs no further step.
+ * The operators and viewers of the password files. Every request looks up its account here, so a removed or changed
+ * password takes effect at once. That includes a live tail, which is a series of requests.
  *
  * <p>The thread {@code accounts} polls the files, and any thread may read.
  */
@@ -36,8 +36,9 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
     private final SerialLoop loop;
 
     /**
-     * The operator's hash of each name that has been in both files. Such a name is locked out until that line changes
-     * or goes: otherwise the loss of its viewer line would make it an operator.
+     * The names that have been in both files, with their hash in the operators' file. Such a name stays locked out
+     * until that line is changed or removed. Otherwise, deleting its line from the viewers' file would make it an
+     * operator.
      */
     private volatile Map<String, Secret> ambiguous = Map.of();
 
@@ -58,7 +59,7 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
         return file == null ? Optional.empty() : Optional.of(new PasswordFileUsers(source.label(), file, nanoTime));
     }
 
-    /** Without a file, this starts no thread. */
+    /** Starts to poll the files for changes. If no file is configured, this starts no thread. */
     void startPolling() {
         if (operators.isPresent() || viewers.isPresent()) {
             loop.execute(() -> loop.repeatFromNow(PasswordFileUsers.POLL_INTERVAL, this::poll));
@@ -100,7 +101,7 @@ final class PersonalAccounts implements RuntimeWarnings, AutoCloseable {
                 || viewers.map(file -> file.hash(name)).isPresent();
     }
 
-    /** A name that is in both files has no account. */
+    /** Looks up an account. A name that is in both files has none. */
     Optional<UserDetails> find(String name) {
         Secret operatorHash = operators.map(file -> file.hash(name)).orElse(null);
         if (operatorHash == null) {

@@ -81,8 +81,8 @@ public class SecurityConfiguration {
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
     /**
-     * Spring Security names two meters after the class of each filter. That of a lambda contains an address, so each
-     * start would create new series.
+     * Drops the meters of security filters that are lambdas. Spring Security names two meters after the class of each
+     * filter, and a lambda's class name contains a memory address, so each start would create new series.
      */
     @Bean
     static MeterFilter withoutMetersOfLambdas() {
@@ -90,7 +90,10 @@ public class SecurityConfiguration {
                 && meter.getName().contains("$$Lambda"));
     }
 
-    /** The timer of the whole chain has the class of its last filter as a label. */
+    /**
+     * Removes the same memory address from a label of the filter chain's timer, which holds the class name of the last
+     * filter.
+     */
     @Bean
     static MeterFilter withoutAddressesOfLambdas() {
         return MeterFilter.replaceTagValues(
@@ -108,7 +111,10 @@ public class SecurityConfiguration {
                 .build());
     }
 
-    /** Without the file, nobody knows the password, but the messages keep flowing. */
+    /**
+     * Reads the generated password from its file, or creates it. If the file cannot be used, this returns a random
+     * password that nobody knows. The service still starts, so that messages keep flowing.
+     */
     private static String generatedPassword(SecurityProperties.User user, ServiceProperties properties) {
         GeneratedPassword generated = new GeneratedPassword(Path.of(properties.dataDir()));
         try {
@@ -152,7 +158,8 @@ public class SecurityConfiguration {
                 PasswordEncoderFactories.createDelegatingPasswordEncoder(),
                 nanoTime,
                 PasswordAuthenticator.DELAY);
-        // The binder keeps a placeholder that it cannot resolve, and that text must not become the password.
+        // Fail if the viewer's password has a placeholder that cannot be resolved. The binder would keep the
+        // placeholder's text, which must not become the password.
         environment.resolveRequiredPlaceholders("${mqtt-dq.viewer.password:}");
         UserDetailsService users = allAccounts(operators, properties.viewer(), accounts);
         Counter refused = Counter.builder("mqtt_dq_api_refused_logins")
@@ -180,7 +187,8 @@ public class SecurityConfiguration {
                 .addFilterAfter(
                         (request, response, chain) -> {
                             chain.doFilter(request, response);
-                            // A shared audit log gets a forwarded request from the instance that the user asked.
+                            // If the instances share the audit log, skip a forwarded request. The instance that the
+                            // user asked records it.
                             if (!catalog.isShared() || !((HttpServletRequest) request).isUserInRole(INSTANCE)) {
                                 note((HttpServletRequest) request, (HttpServletResponse) response, audit);
                             }
@@ -264,7 +272,7 @@ public class SecurityConfiguration {
                 || !peers.admits(request.getHeader(HttpHeaders.AUTHORIZATION))) {
             return;
         }
-        // The peer has authenticated the user, and lists the roles only of a viewer.
+        // The peer has authenticated the user. It lists roles only for a viewer, so no roles means an operator.
         String roles = Objects.requireNonNullElse(request.getHeader(PeerAccess.ROLES), "");
         if (roles.isEmpty()) {
             roles = OPERATOR;

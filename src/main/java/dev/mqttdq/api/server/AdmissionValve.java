@@ -25,7 +25,7 @@ import org.springframework.web.server.ResponseStatusException;
  */
 final class AdmissionValve extends ValveBase {
 
-    /** No legitimate configuration is larger. */
+    /** The maximum size of a request body. No legitimate configuration is larger. */
     private static final int MAX_BODY = 4 << 20;
 
     /** A peer's batch can include the largest storable message, a sixteenth of the heap, in Base64. */
@@ -100,7 +100,7 @@ final class AdmissionValve extends ValveBase {
     private static long maxBody(Request request) {
         String path = String.valueOf(request.getDecodedRequestURI());
         if (path.endsWith(PluginApi.IMPORT)) {
-            // Its reader bounds the memory, and names the line that is too long.
+            // An import needs no limit here. Its reader bounds the memory itself, and reports which line is too long.
             return MAX_IMPORT_BODY;
         }
         return path.startsWith(request.getContextPath() + QueueNode.PATH + "/") ? MAX_PEER_BODY : MAX_BODY;

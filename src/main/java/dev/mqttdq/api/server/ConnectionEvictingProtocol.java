@@ -57,7 +57,8 @@ public final class ConnectionEvictingProtocol extends Http11NioProtocol {
                     visits.add(new Visit(expired.socket, expired.from, now, lastWrite));
                 }
             }
-            // At the maximum itself, Tomcat stops accepting; -1 means unlimited.
+            // Evict at half of Tomcat's maximum, because Tomcat stops accepting at the maximum itself. A maximum of -1
+            // means unlimited.
             if (getMaxConnections() > 0 && visits.size() > getMaxConnections() / 2) {
                 Visit visit = oldestOfWhoHasMost();
                 visits.remove(visit);
@@ -69,7 +70,10 @@ public final class ConnectionEvictingProtocol extends Http11NioProtocol {
             return accepted;
         }
 
-        /** A wall-clock time. It is only compared for equality, so clock steps do not matter. */
+        /**
+         * The system time of the last write to the socket. It is only compared for equality, so clock steps do not
+         * matter.
+         */
         private long lastWrite(SocketChannel socket) {
             return connections.get(socket) instanceof NioSocketWrapper wrapper ? wrapper.getLastWrite() : 0;
         }

@@ -28,7 +28,10 @@ public final class ErrorReport extends ErrorReportValve {
         }
     }
 
-    /** EMQX's manual has named these routes differently from release to release. */
+    /**
+     * A hint with the valid queue paths, if the unknown path resembles one. EMQX's manual has named these paths
+     * differently from release to release.
+     */
     private static String queueRoutes(String path) {
         if (path.matches(PluginApi.ROOT + "/(message_queues?|queues|mq)(/.*)?")) {
             return "; use %1$s/queues, %1$s/queue/{name} or %1$s/queues/config".formatted(PluginApi.ROOT);

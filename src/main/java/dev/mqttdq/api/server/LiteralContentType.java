@@ -10,8 +10,8 @@ import org.apache.catalina.valves.ValveBase;
 
 /**
  * Sends {@link PluginApi#JSON} verbatim. Tomcat splits the charset from the type and joins them again without the
- * space, which is equivalent by the standard but breaks scripts that compare the plugin's header as a string. Only the
- * connector's own response accepts the whole header.
+ * space, which is equivalent by the standard but breaks scripts that compare it with the EMQX plugin's header as a
+ * string. Only Tomcat's low-level Coyote response accepts the header unchanged.
  */
 final class LiteralContentType extends ValveBase {
 

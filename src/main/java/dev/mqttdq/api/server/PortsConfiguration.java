@@ -23,13 +23,15 @@ class PortsConfiguration {
             factory.addEngineValves(new LiteralContentType());
             factory.addContextCustomizers(context -> {
                 ((StandardHost) context.getParent()).setErrorReportValveClass(ErrorReport.class.getName());
-                // Otherwise errors would pass through the application and its authentication again.
+                // Remove the error pages. Otherwise errors would pass through the application and its authentication
+                // again.
                 for (ErrorPage page : context.findErrorPages()) {
                     context.removeErrorPage(page);
                 }
             });
             factory.addConnectorCustomizers(connector -> {
-                // There are no forms, and reading a parameter would read a form body even before authentication.
+                // Never parse a body as a form. The API has no forms, and reading a parameter would read such a body
+                // even before authentication.
                 connector.setParseBodyMethods("");
                 int threads = ((AbstractProtocol<?>) connector.getProtocolHandler()).getMaxThreads();
                 factory.addEngineValves(new AdmissionValve(threads));
