@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
-/** The fields of a bridge that commands show. Its whole snapshot would need the classes of the service. */
+/**
+ * The fields of a bridge that the command-line commands show. They do not read the whole bridge snapshot, because that
+ * would load classes of the running service.
+ */
 @JsonNaming(SnakeCaseStrategy.class)
 public record BridgeSummary(
         String name,
@@ -30,7 +33,10 @@ public record BridgeSummary(
         Map<String, Long> linkBytes,
         Map<String, Long> linkBytesLastMonth) {
 
-    /** Without the values that a newer one has replaced, which is what {@code queue.keep = latest} is for. */
+    /**
+     * The number of dropped messages, without those that a newer message of their topic has replaced. These are no
+     * loss, because the user has asked for it with {@code queue.keep = latest}.
+     */
     public long dropsExceptReplaced() {
         return drop - dropByReason.getOrDefault("replaced", 0L);
     }

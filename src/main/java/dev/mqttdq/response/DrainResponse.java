@@ -20,7 +20,7 @@ public record DrainResponse(
         List<Backlog> bridges,
         List<Backlog> queues) {
 
-    /** Names either a bridge or a queue. */
+    /** The progress of one bridge or queue. Exactly one of {@code bridge} and {@code queue} is set. */
     @JsonNaming(SnakeCaseStrategy.class)
     @JsonInclude(JsonInclude.Include.ALWAYS)
     public record Backlog(

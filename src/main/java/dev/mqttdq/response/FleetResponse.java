@@ -24,7 +24,7 @@ public record FleetResponse(
         int matching,
         List<SiteRow> sites) {
 
-    /** Without a report, the metrics are null and not 0. */
+    /** One monitored site. If it has not sent a status report, its metrics are null and not 0. */
     @JsonNaming(SnakeCaseStrategy.class)
     public record SiteRow(
             String name,

@@ -14,7 +14,10 @@ public record QueueProblem(String queue, String severity, String problem) {
 
     private static final int MAX_LISTED = 100;
 
-    /** Critical ones first. All instances report a queue that has no owner, so repeats are omitted. */
+    /**
+     * Selects the problems to list, critical ones first. Duplicates are removed, because every instance reports a queue
+     * that has no owner.
+     */
     public static List<QueueProblem> mostSerious(Stream<QueueProblem> all) {
         return all.distinct()
                 .sorted(Comparator.comparing((QueueProblem one) -> !one.severity.equals("critical"))

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
-/** The copies that a bridge keeps, and its latest replay. */
+/** The copies of delivered messages that a bridge keeps, and its latest replay, which sends such copies again. */
 @JsonNaming(SnakeCaseStrategy.class)
 public record ReplayStatus(
         boolean enabled,

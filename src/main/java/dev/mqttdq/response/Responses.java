@@ -12,7 +12,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Reads responses that an older or newer release may have written. A missing field is 0, false, empty or null. */
 public final class Responses {
 
-    /** The only mapper of a command, because creating one is a large part of its run time. */
+    /** The only mapper that a command-line command uses, because creating one is a large part of its run time. */
     public static final JsonMapper JSON = JsonMapper.builder()
             .disable(
                     DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,

@@ -50,13 +50,13 @@ public record Imported(
             List<Warning> warnings) {
 
         public Preview {
-            // A service of an older release omits them.
+            // A service of an older release omits the warnings.
             warnings = Objects.requireNonNullElse(warnings, List.of());
         }
     }
 
     /**
-     * A doubt about some messages of a part.
+     * A reason why some messages of the imported part may not belong in this bridge or queue.
      *
      * @param kind {@code delivered}, {@code other_origin}, {@code other_topics}, {@code excluded} or {@code unmatched}
      * @param text Continues a sentence that begins with the number of messages

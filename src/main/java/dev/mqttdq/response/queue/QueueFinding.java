@@ -17,7 +17,10 @@ public record QueueFinding(String kind, String severity, String message) {
         NOTICE
     }
 
-    /** Drops are only warnings, because they have an alert of their own. */
+    /**
+     * The conditions, with their default severity. Dropping messages is only a warning, because drops have an alert
+     * rule of their own.
+     */
     public enum Kind implements Labelled {
         DROPPING(Severity.WARNING),
         DROPPING_DEAD_LETTERS(Severity.WARNING),
@@ -37,7 +40,7 @@ public record QueueFinding(String kind, String severity, String message) {
         PAUSED(Severity.NOTICE),
         NO_CONSUMERS(Severity.NOTICE),
         RETENTION(Severity.NOTICE),
-        // An absent device causes these two.
+        // These two are only notices, because a device that is merely offline causes them.
         GROUP_STALLED(Severity.NOTICE),
         GROUP_LIMIT(Severity.NOTICE);
 
