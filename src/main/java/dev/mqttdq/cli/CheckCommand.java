@@ -95,7 +95,8 @@ final class CheckCommand implements Callable<Integer> {
         if (!withEnvironment && report.mayCheckMachine("the service's Spring properties and MQTT_DQ_ variables")) {
             EnvironmentNames names = new EnvironmentNames(SettingsTree.of(Settings.OF_FILE, tree));
             Set<String> variables = System.getenv().keySet();
-            // These variables may not be the service's.
+            // Report mistakes in the variables only as warnings, because this shell's variables may not be the
+            // service's.
             ValidationReport findings = ValidationReport.toleratingMistakes();
             names.check(variables, terminal.variables()::apply, findings);
             names.unreferenced(variables).forEach(findings::warn);
@@ -145,14 +146,17 @@ final class CheckCommand implements Callable<Integer> {
         List<String> all = new ArrayList<>(properties);
         String name = node.name();
         if (name != null) {
-            // Spring would join two values with a comma.
+            // Remove a node name among the properties, because Spring would join the two values with a comma.
             all.removeIf(property -> property.startsWith(NODE_PROPERTY));
             all.add(NODE_PROPERTY + name);
         }
         return all;
     }
 
-    /** All are warnings here: a variable that is missing in this shell may well be set for the service. */
+    /**
+     * Prints every notice as a warning, even one at the level ERROR, because a variable that is missing in this shell
+     * may well be set for the service.
+     */
     static void report(List<Notice> notices, Terminal terminal) {
         notices.forEach(notice -> terminal.err().println("warning: " + notice.text()));
     }

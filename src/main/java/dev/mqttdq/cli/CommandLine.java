@@ -54,10 +54,15 @@ public final class CommandLine {
     /** Options that show that the user did not mean to start the service. */
     private static final Pattern COMMAND_OPTION = Pattern.compile("-h|--help|--version|--url(=.*)?");
 
-    /** @param create loads the command's class only when it runs */
+    /**
+     * @param create creates the command. It is a lambda, so that the command's class is loaded only when it is needed.
+     */
     private record Subcommand(String name, Function<Terminal, Object> create) {}
 
-    /** In the order of the help. LauncherCommandsTest copies those that only call the service into the launcher. */
+    /**
+     * The subcommands, in the order of the help. LauncherCommandsTest copies the names of those that only call a
+     * running service into the launcher script.
+     */
     private static final List<Subcommand> SUBCOMMANDS = List.of(
             new Subcommand("check", terminal -> new CheckCommand(terminal)),
             new Subcommand("route", terminal -> new RouteCommand(terminal)),
@@ -99,7 +104,7 @@ public final class CommandLine {
 
     public CommandLine(InputStream in, PrintStream out, PrintStream err, Function<String, @Nullable String> variables) {
         writesToProcessOutput = out.equals(System.out);
-        // UTF-8 in every locale, because the output is redirected into configuration files.
+        // Write UTF-8 whatever the locale, because the output is often redirected into a configuration file.
         terminal = new Terminal(
                 in,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
@@ -107,7 +112,7 @@ public final class CommandLine {
                 variables);
     }
 
-    /** False if the arguments are properties for the service. */
+    /** Whether the arguments name a command. Otherwise they are properties for starting the service. */
     public static boolean isCommand(String... arguments) {
         return arguments.length > 0
                 && (!arguments[0].startsWith("--")
@@ -126,7 +131,10 @@ public final class CommandLine {
                 .orElse(-1);
     }
 
-    /** Computed on demand, so that an ordinary start of the service does not pay for the parser. */
+    /**
+     * The names of all commands. They are computed on demand, so that an ordinary start of the service does not spend
+     * time on building the parser.
+     */
     private static Set<String> commandNames() {
         return new CommandLine(System.in, System.out, System.err, name -> null)
                 .parser()
@@ -143,7 +151,10 @@ public final class CommandLine {
         return exitCode;
     }
 
-    /** A write to a pipe fails only if its reader needs no more, as in {@code status | head -1}. */
+    /**
+     * Whether standard output is a pipe. A failed write to a pipe is no error: it only means that the reader needs no
+     * more, as in {@code status | head -1}.
+     */
     private boolean writesToPipe() {
         try {
             return writesToProcessOutput
@@ -165,10 +176,10 @@ public final class CommandLine {
                                 arguments[command]);
                 return ExitCode.USAGE;
             }
-            // Options belong to the command, wherever they were typed.
+            // Move the command to the front, so that options which were typed before it apply to it.
             Collections.rotate(ordered, -command);
         }
-        // Inspecting all subcommands would take longer than running one.
+        // Register only the named subcommand, because picocli would take longer to inspect all of them than to run one.
         List<Subcommand> named = ordered.isEmpty() ? List.of() : named(ordered.get(0));
         picocli.CommandLine parser = parser(named.isEmpty() ? SUBCOMMANDS : named);
         if (!named.isEmpty() && readsFile(parser.getSubcommands().get(ordered.get(0)))) {
@@ -183,7 +194,10 @@ public final class CommandLine {
                         .anyMatch(parameter -> parameter.paramLabel().equals("FILE"));
     }
 
-    /** Lets a command's file be named as for the service. */
+    /**
+     * Turns {@code --config FILE} into the positional argument {@code FILE}, so that a command accepts its file in the
+     * same form as the service.
+     */
     private static void unwrapConfigOption(List<String> arguments) {
         for (int index = 1; index < arguments.size() && arguments.get(index).startsWith("-"); index++) {
             String option = arguments.get(index);
@@ -212,7 +226,7 @@ public final class CommandLine {
         picocli.CommandLine root = new picocli.CommandLine(this);
         subcommands.forEach(command -> root.addSubcommand(command.create().apply(terminal)));
         return root
-                // A topic can start with "@" or "-".
+                // A topic can start with "@" or "-", so picocli must not read it as an argument file or an option.
                 .setExpandAtFiles(false)
                 .setUnmatchedOptionsArePositionalParams(true)
                 .setOverwrittenOptionsAllowed(true)
@@ -247,7 +261,7 @@ public final class CommandLine {
     private int misused(ParameterException failure, String[] arguments) {
         picocli.CommandLine command = failure.getCommandLine();
         if (command.getParent() == null && arguments.length > 0 && arguments[0].startsWith("--")) {
-            // The value of an option may be a secret.
+            // Do not quote the arguments, because the value of an option may be a secret.
             terminal.err().println("Expected a command, as in 'status --url=URL'.");
         } else if (command.getParent() == null && arguments.length > 0) {
             terminal.err()

@@ -57,7 +57,11 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
         }
     }
 
-    /** The same command in another directory would start empty, and strand the messages of the first one. */
+    /**
+     * Refuses to start if the default data directory, which is relative to the working directory, does not exist and
+     * the configuration file is elsewhere. The service was then probably started from another directory than before. It
+     * would start empty, and never deliver the messages in the earlier data directory.
+     */
     private static void refuseStrayDataDirectory(ConfigurableEnvironment environment) {
         ServiceProperties properties = ServiceProperties.of(environment);
         String file = properties.configFile();
@@ -67,7 +71,7 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
             return;
         }
         Path dataDir = Path.of(properties.dataDir()).toAbsolutePath().normalize();
-        // The working directory is a real path, but the name of the file may lead through a symbolic link.
+        // Compare the files and not their paths, because the configured path may lead through a symbolic link.
         Path beside = dataDir.resolveSibling(new File(file).getName());
         if (Files.exists(Path.of(file)) && Files.notExists(dataDir) && !isSameFile(Path.of(file), beside)) {
             throw new InvalidConfigurationException(
@@ -89,7 +93,10 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
         }
     }
 
-    /** Names the position only: the argument may be a password that was meant as the value of an option. */
+    /**
+     * Warns of arguments that are ignored. It logs only their position, because one may be a password that was meant as
+     * the value of an option.
+     */
     private static void warnOfStrayArguments(String[] arguments) {
         IntStream.range(1, arguments.length)
                 .filter(index -> !arguments[index].startsWith("--") && !arguments[index - 1].equals("--config"))
@@ -98,7 +105,10 @@ final class ConfigFileOption implements ApplicationListener<ApplicationEnvironme
                         index + 1));
     }
 
-    /** Other Spring applications, such as the one behind {@code check}, must not create files. */
+    /**
+     * Whether the application that starts is the service itself. Other Spring applications, such as the one behind
+     * {@code check}, must not create files.
+     */
     private static boolean isService(ApplicationEnvironmentPreparedEvent event) {
         return event.getSpringApplication().getAllSources().stream()
                 .anyMatch(source ->

@@ -70,7 +70,7 @@ final class DiagnosticsCommand extends ServiceCommand implements Runnable {
         }
     }
 
-    /** The working directory of a container is read-only. */
+    /** The working directory, or the temporary directory if that is read-only, as it is in a container. */
     private static Path defaultDirectory() {
         return Path.of(Files.isWritable(Path.of(".")) ? "" : System.getProperty("java.io.tmpdir"));
     }

@@ -19,13 +19,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Suitable for a preStop hook: the exit code alone gives the result. */
+/**
+ * Makes the local instance deliver its backlog, and waits for the result. It is suitable for a Kubernetes preStop hook,
+ * because the exit code alone gives the result.
+ */
 @Command(name = "drain", description = "Drain the instance on this machine before removing it.")
 final class DrainCommand implements Callable<Integer> {
 
     private static final String PATH = "/actuator/drain";
     private static final int POLL_MILLIS = 500;
-    /** The service enforces the deadline. This margin only prevents endless polling. */
+    /**
+     * The number of polls after the deadline. The service enforces the deadline, so this only prevents endless polling.
+     */
     private static final int EXTRA_POLLS = 60;
 
     private final Terminal terminal;

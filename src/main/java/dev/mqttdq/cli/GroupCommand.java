@@ -131,7 +131,7 @@ final class GroupCommand implements Runnable {
                         refusal.reason()));
     }
 
-    /** As text if it is printable ASCII. */
+    /** Formats correlation data as text if it is printable ASCII, and otherwise as Base64. */
     private static String correlation(@Nullable String base64) {
         if (base64 == null) {
             return "";

@@ -8,7 +8,7 @@ import java.io.IOException;
 import org.springframework.security.crypto.bcrypt.BCryptPasswordEncoder;
 import picocli.CommandLine.Command;
 
-/** Reads standard input, because other users can see a process's arguments. */
+/** Hashes a password. It reads the password from standard input, because other users can see a process's arguments. */
 @Command(name = "hash", description = "Print the bcrypt hash of a password from a prompt or standard input.")
 final class HashCommand implements Runnable {
 

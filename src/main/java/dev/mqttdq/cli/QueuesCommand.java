@@ -179,7 +179,10 @@ final class QueuesCommand {
         report(options, updated, "Updated queue " + name);
     }
 
-    /** Values stay text, which the service converts as it does for properties. */
+    /**
+     * Adds {@code KEY=VALUE} arguments to the JSON of a queue. The values stay strings, which the service converts as
+     * it does for Spring properties.
+     */
     private static void apply(List<String> settings, ObjectNode queue) {
         for (String setting : settings) {
             if (!setting.matches("(?s)\\w+(\\.\\w+)*=.*")) {
@@ -223,7 +226,7 @@ final class QueuesCommand {
     }
 
     private static boolean hasDeadLetters(ServiceClient service, String name) {
-        // A name with a slash cannot be part of a path.
+        // Skip the check for a name with a slash, because the endpoint needs the name in its path.
         return !name.contains("/")
                 && !service.get(ServiceClient.queuePath(name) + "/messages?state=dead&limit=1")
                         .path("messages")

@@ -47,7 +47,7 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
         JsonNode bridges = overview.path("bridges");
         ArrayNode orphans = orphansWithMessages(service, overview.path("orphans"));
         JsonNode queues = QueueList.read(service, terminal);
-        // The API's status covers only bridges.
+        // Check the queues here too, because the status that the API reports does not include them.
         boolean ok = status.status().equals("ok")
                 && status.configProblems().isEmpty()
                 && queues.valueStream()
@@ -66,7 +66,10 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
         return ok ? ExitCode.OK : ExitCode.REMAINS;
     }
 
-    /** An orphan that cannot be counted may hold messages too. */
+    /**
+     * Lists the orphaned queues, which removed bridges have left, that still hold messages. One that cannot be counted
+     * is listed too, because it may hold some.
+     */
     static ArrayNode orphansWithMessages(ServiceClient service, JsonNode all) {
         ArrayNode found = JsonNodeFactory.instance.arrayNode();
         for (String bridge : new TreeSet<>(all.findValuesAsString("bridge"))) {
@@ -159,7 +162,10 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
         }
     }
 
-    /** Bridges that share a broker share its notes, so each is printed once. */
+    /**
+     * Prints the notes of all bridges. Bridges that share a broker have the same notes, so each is printed once, with
+     * all their names.
+     */
     private void printNotes(List<BridgeSummary> bridges, List<String> printed) {
         Map<String, List<String>> bridgesByNote = new LinkedHashMap<>();
         for (BridgeSummary bridge : bridges) {
@@ -173,7 +179,10 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
         bridgesByNote.forEach((note, names) -> terminal.print("Note on " + String.join(", ", names) + ": " + note));
     }
 
-    /** The status ok has no reason, but it may have advice and warnings. A loss at the source needs its remedy. */
+    /**
+     * The notes that the table's REASON column does not show: the advice for any loss at the source and, for a bridge
+     * with the status {@code ok}, which has no reason, also its advice and warnings.
+     */
     private static Stream<String> notes(BridgeSummary bridge) {
         Stream<String> remedies =
                 bridge.warnings().stream().filter(BridgeSummary.Warning::lost).map(BridgeSummary.Warning::advice);

@@ -49,7 +49,7 @@ final class TailCommand extends ServiceCommand implements Runnable {
         String cursor = "";
         List<FailedNode> failed = List.of();
         long printed = 0;
-        // An error means that the reader of a pipe has exited.
+        // Stop if the output fails, which means that the reader of a pipe has exited.
         while (!terminal.out().checkError()) {
             JsonNode body = service.get(path + cursor);
             TailResponse page = Responses.read(body, TailResponse.class);

@@ -24,7 +24,10 @@ import tools.jackson.databind.JsonNode;
 @Command(name = "top", description = "List the topics that make up most of a bridge's traffic.")
 final class TopCommand extends ServiceCommand implements Runnable {
 
-    /** Each request keeps the service counting for another minute. */
+    /**
+     * The interval between requests. The service stops counting a minute after the last request, so it must be shorter
+     * than that.
+     */
     private static final long POLL_SECONDS = 20;
 
     @Parameters(

@@ -102,7 +102,7 @@ final class ExportCommand implements Runnable {
     private void copy(ServiceClient service, String path, OutputStream out) throws IOException {
         Progress progress = new Progress(terminal, "Exporting");
         boolean ended = false;
-        // This charset passes every byte through.
+        // Read as ISO 8859-1, which maps each byte to one character, so that the bytes are copied unchanged.
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(service.open(path), StandardCharsets.ISO_8859_1))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -117,7 +117,7 @@ final class ExportCommand implements Runnable {
                 }
             }
         }
-        // The export of a snapshot ends with an empty line.
+        // The service ends the export of a snapshot with an empty line. Without it, the export is incomplete.
         if (remove && !ended) {
             throw new IOException("the response ended early");
         }

@@ -32,15 +32,16 @@ final class ExportFile {
     }
 
     /**
-     * Returns once the file and its name are on disk. Only a complete file gets the name, and it never replaces
-     * another, which may hold the only copy of removed messages.
+     * Writes the file, and returns once it and its directory entry are fsynced. It writes under a temporary name, so
+     * that only a complete file gets the final one. It never replaces an existing file, which may hold the only copy of
+     * removed messages.
      */
     static void write(Path file, Content content) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new FileAlreadyExistsException(file.toString());
         }
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
-        // Unique, so that two exports to one name cannot mix.
+        // The temporary name is unique, so that two exports to the same file cannot mix their content.
         Path partial = Files.createTempFile(directory, file.getFileName() + ".", ".part");
         partial.toFile().deleteOnExit();
         try {
@@ -73,7 +74,10 @@ final class ExportFile {
         }
     }
 
-    /** Joined files are valid gzip, but {@link GZIPInputStream} ends silently at a later part with a damaged header. */
+    /**
+     * A gzip stream that fails unless it has consumed the whole file. Concatenated gzip files are valid gzip, but
+     * {@link GZIPInputStream} ends silently at a later part with a damaged header.
+     */
     private static final class WholeGzipStream extends GZIPInputStream {
         private static final int TRAILER_BYTES = 8;
 
@@ -111,7 +115,10 @@ final class ExportFile {
         return file.toString().endsWith(".gz");
     }
 
-    /** The message of these exceptions is only the path. */
+    /**
+     * Explains a failure to the user. The message of most file system exceptions is only the path, so this adds the
+     * cause.
+     */
     static String cause(Exception failure) {
         if (failure instanceof FileAlreadyExistsException) {
             return failure.getMessage() + " exists already";

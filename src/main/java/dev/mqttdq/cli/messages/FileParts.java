@@ -35,7 +35,8 @@ final class FileParts {
     boolean skipTo(long firstLine) throws IOException {
         byte[] block = new byte[64 << 10];
         while (line < firstLine) {
-            // No line is shorter than a byte, so this cannot read beyond the start of that line.
+            // Read at most as many bytes as there are lines left to skip. Each line has at least one byte, so this
+            // cannot read beyond the start of the wanted line.
             int length = file.readNBytes(block, 0, (int) Math.min(block.length, firstLine - line));
             if (length == 0) {
                 return false;
@@ -45,7 +46,7 @@ final class FileParts {
         return true;
     }
 
-    /** Null at the end. */
+    /** Reads the next part; null at the end of the file. */
     @Nullable
     Part next() throws IOException {
         long firstLine = line;

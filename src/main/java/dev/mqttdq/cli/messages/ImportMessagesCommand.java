@@ -29,7 +29,10 @@ import picocli.CommandLine.Parameters;
 @Command(name = "import", description = "Store the messages of an export in a bridge or queue.")
 final class ImportMessagesCommand extends ServiceCommand implements Callable<Integer> {
 
-    /** Live messages wait while a part is written, and a crash of the service duplicates up to one part. */
+    /**
+     * The size of a part. It is well below the maximum, because live messages wait while a part is written, and a crash
+     * of the service duplicates up to one part.
+     */
     private static final int PART_BYTES = Imported.MAX_PART_BYTES / 4;
 
     @Mixin
@@ -99,7 +102,7 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
     private void check(ServiceClient service, String path) {
         Progress progress = new Progress(terminal, "Checking");
         try {
-            // Finds a wrong name or account even if the file is empty.
+            // Send an empty part first, so that a wrong name or account is reported even if the file is empty.
             service.upload(path + "1&dry_run=true", new byte[0]);
             forEachPart(part -> {
                 Imported checked = send(service, path + part.firstLine() + "&dry_run=true", part);
@@ -136,7 +139,8 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
         try {
             forEachPart(part -> {
                 nextLine = part.firstLine();
-                // With the line, this also helps after a kill or a power failure of this command.
+                // Print the next line number as well, so that the user can continue even if this command is killed or
+                // loses power.
                 if (nextLine > fromLine) {
                     terminal.inform("Importing: " + imported + " of " + messages + " messages, next line " + nextLine);
                 }
@@ -186,7 +190,7 @@ final class ImportMessagesCommand extends ServiceCommand implements Callable<Int
     private void forEachPart(Consumer<FileParts.Part> action) {
         FileParts parts = null;
         try (InputStream input = ExportFile.read(file)) {
-            // A part is copied several times on its way.
+            // Limit a line to an eighth of the heap, because a part is copied several times before it is sent.
             parts = new FileParts(
                     input, PART_BYTES, Math.min(1 << 29, Runtime.getRuntime().maxMemory() / 8));
             if (!parts.skipTo(fromLine)) {

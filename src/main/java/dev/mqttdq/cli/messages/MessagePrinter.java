@@ -49,7 +49,10 @@ final class MessagePrinter {
     private final MessagesCommand.Output output;
     private final Columns columns;
 
-    /** Only grows, so that later rows stay aligned where they can. Empty until the header is printed. */
+    /**
+     * The widths of the columns. They only grow, so that later rows stay aligned where they can. The array is empty
+     * until the header is printed.
+     */
     private int[] widths = {};
 
     private final List<JsonNode> shown = new ArrayList<>();
@@ -69,7 +72,7 @@ final class MessagePrinter {
     /**
      * Adds the messages of one bridge or queue, up to the limit.
      *
-     * @param label names it among several; null if it is the only one
+     * @param label the name of the bridge or queue if several are searched; null if it is the only one
      */
     void search(ServiceClient service, String query, @Nullable String label) {
         String path = query + "&limit=" + Math.min(PAGE_SIZE, output.limit + 1);

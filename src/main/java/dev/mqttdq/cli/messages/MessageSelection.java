@@ -18,7 +18,10 @@ import tools.jackson.databind.JsonNode;
 /** The arguments that name a service, one of its bridges or queues, and the topics. */
 final class MessageSelection {
 
-    /** Keeps each request to a few seconds, far below the timeouts of the client and of a forwarding instance. */
+    /**
+     * A query parameter that limits the messages which one request scans. It keeps each request to a few seconds, far
+     * below the timeouts of the client and of a forwarding instance.
+     */
     static final String STEP = "&max_scanned=200000";
 
     private static final int IDS_PER_REQUEST = 200;
@@ -82,7 +85,10 @@ final class MessageSelection {
         } while (cursor != null);
     }
 
-    /** Counts the messages of a query. The result's snapshot limits an operation to them. */
+    /**
+     * Counts the messages of a query. The result has a snapshot token, which limits a later operation to exactly those
+     * messages.
+     */
     Counted count(ServiceClient service, String query) {
         String path = path(service) + "/count" + query + STEP;
         Counted step = Responses.read(service.get(path), Counted.class);

@@ -77,7 +77,7 @@ public final class MessagesCommand {
                     List<String> ids,
             @Option(names = "--inflight", description = "Also cancel a queue's messages in flight.") boolean inflight,
             @Option(names = "--yes", description = "Do not ask on a terminal.") boolean yes) {
-        // An unset shell variable must not select all messages.
+        // Reject a missing or empty selection, so that an unset shell variable cannot delete all messages.
         if ((ids == null) == (selection.topic == null) || selection.filter().isEmpty()) {
             throw new CommandFailure(
                     ExitCode.USAGE, "Specify either --topic or --id. --topic='#' deletes all messages.");
@@ -109,7 +109,7 @@ public final class MessagesCommand {
         terminal.print("Deleted " + deleted + (ids == null ? "" : " of " + ids.size()) + " messages.");
     }
 
-    /** Uses standard error, so that the result stays the only line for scripts. */
+    /** Prints details of a deletion to standard error, so that scripts find only the result on standard output. */
     private void printDetails(Deleted result, boolean queue) {
         if (result.topics() != null) {
             result.topics().forEach((id, topic) -> terminal.inform("Deleted " + id + ": " + topic));
@@ -123,7 +123,10 @@ public final class MessagesCommand {
         }
     }
 
-    /** Dead letters are numbered separately, so a forgotten {@code --dead} selects another message. */
+    /**
+     * Asks for confirmation if an ID names both a queued message and a dead letter. The two are numbered separately, so
+     * a forgotten {@code --dead} would delete another message than intended.
+     */
     private void confirmSharedIds(ServiceClient service, String path, List<String> ids, boolean dead) {
         boolean shared = false;
         for (String id : ids) {

@@ -47,7 +47,8 @@ final class ResendCommand implements Callable<Integer> {
             selected = ids.size();
             MessageSelection.idPages(ids).forEach(page -> add(service.post(path + "?" + page + state, "")));
         } else {
-            // The snapshot keeps a later request from resending the messages that have failed again.
+            // The snapshot limits all steps to the counted dead letters, so that one which fails again is not resent a
+            // second time.
             String query = "?topic=" + ServiceClient.encode(selection.filter()) + state;
             Counted counted = selection.count(service, query);
             selected = counted.count();

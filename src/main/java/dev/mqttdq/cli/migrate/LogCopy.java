@@ -21,7 +21,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the unsettled messages of one log. Neither side settles anything, so the target's count tells where to resume.
+ * Copies the messages that are still queued in one partition to another. Neither side removes any during a migration,
+ * so the number of messages in the target tells where an interrupted copy resumes.
  */
 final class LogCopy {
     private static final int BATCH_MESSAGES = 4_000;
@@ -34,7 +35,7 @@ final class LogCopy {
     /**
      * Returns the number of messages in the target.
      *
-     * @param clock the source's time base
+     * @param clock the clock that stamped the source's messages
      * @param keys maps the key of each message
      */
     static long copy(
@@ -79,7 +80,8 @@ final class LogCopy {
             ApplicationMessage message = clock.inWallTime(stored.message());
             CompletableFuture<Void> written = new CompletableFuture<>();
             Append append = new Append(message, keys.apply(stored.key()), AppendListener.of(written));
-            // The partition would refuse only this one, and leave a gap.
+            // Fail before appending. The partition would refuse only this message and store the later ones, which would
+            // leave a gap.
             if (append.bound() > PartitionQueues.largestRecordBytes()) {
                 throw new StorageException(
                         StorageException.Kind.TOO_LARGE,

@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 
 /**
- * Copies bridges, orphans, queues, dead letters and client IDs. The brokers keep buffering in the same sessions
- * meanwhile. Used once.
+ * Copies a data directory of the disk engine to Kafka: bridges, orphaned queues, message queues, dead letters and
+ * client IDs. The client IDs keep their sessions, in which the source brokers buffer new messages meanwhile. An
+ * instance runs only once.
  */
 public final class Migration {
     private static final List<String> DOCUMENTS = List.of(
@@ -89,7 +90,7 @@ public final class Migration {
         sources = new PartitionQueues(disk.logs(), clock, nanoTime);
     }
 
-    /** @throws StorageException if it is incomplete; another run resumes it */
+    /** @throws StorageException if the migration is incomplete; another run resumes it */
     public void run(SslBundles bundles) {
         if (marker.isComplete()) {
             progress.accept(configuration.dataDir() + " is already migrated.");
@@ -97,7 +98,7 @@ public final class Migration {
         }
         Map<String, BridgeLogs.Layout> bridges = bridges();
         List<QueueDefinition> queues = QueueRegistry.stored(disk.catalog(), configuration.queues());
-        // A running service holds the locks of its logs.
+        // Open and close every partition first. That fails if a service is still running, because it holds their locks.
         Stream.concat(
                         bridges.values().stream().flatMap(layout -> layout.all().stream()),
                         queues.stream().map(queue -> disk.queueLog(queue.id())))
@@ -126,8 +127,9 @@ public final class Migration {
     }
 
     /**
-     * Kafka counts uncompressed records, and its automatic limits are constants, so it would drop much of what the disk
-     * keeps. Earlier generations have no size limit.
+     * Fails if a bridge's stored messages exceed the limits that it will have on Kafka. Kafka counts uncompressed
+     * records, and there the limit {@code auto} is a constant, so it could drop much of what the disk keeps. Partitions
+     * that remain from an earlier partition count are not checked, because they have no size limit.
      */
     private void requireWithinLimits(String name, BridgeLogs.Layout layout) {
         BridgeSettings bridge = configuration.bridges().get(name);
@@ -176,7 +178,7 @@ public final class Migration {
                 .forEach(bridge -> byName.put(bridge.name(), logs.layout(logs.root(bridge))));
         for (OrphanQueue orphan : logs.orphans(
                 configuration.bridges().values().stream().map(logs::root).toList())) {
-            // On disk, one name can have several directories.
+            // On disk, one name can have several directories, but on Kafka each needs a name of its own.
             String name = byName.containsKey(orphan.bridge())
                     ? orphan.bridge() + "-" + ClientIdHash.of(orphan.directory().location())
                     : orphan.bridge();
@@ -185,7 +187,11 @@ public final class Migration {
         return byName;
     }
 
-    /** The limit with which an orphan will be recovered is unknown, and none applies to an earlier generation. */
+    /**
+     * Declares all partitions of an orphaned queue to be of an earlier <i>generation</i>, like those that remain after
+     * a change of the partition count. No size limit applies to such partitions, so the unknown limit of the bridge
+     * that later recovers them cannot drop messages.
+     */
     private static BridgeLogs.Layout asEarlierGeneration(BridgeLogs.Layout layout, LogId root) {
         List<List<LogId>> earlier = new ArrayList<>(layout.earlier());
         earlier.add(layout.current());
@@ -206,8 +212,8 @@ public final class Migration {
             List<LogId> to = target.mirror(bridge.getKey(), bridge.getValue()).all();
             for (int i = 0; i < from.size(); i++) {
                 String part = from.get(i).equals(bridge.getValue().deadLetters()) ? "dead letters" : "partition " + i;
-                // Copies get new offsets, which the receiver of a batched link would take for positions that it has
-                // already stored.
+                // Remove the stream ID of a batched link from the keys. The copies get new offsets, which the link's
+                // receiver would mistake for positions in that stream that it has already stored.
                 UnaryOperator<@Nullable String> keys =
                         from.get(i).equals(bridge.getValue().deadLetters()) ? key -> key : StreamKeys::withoutStream;
                 total += copy("Bridge " + bridge.getKey() + ", " + part, from.get(i), to.get(i), targets, keys);
@@ -245,7 +251,7 @@ public final class Migration {
     }
 
     private void copyDocuments(Catalog target) {
-        // Opening converts the session files of earlier disk formats.
+        // Open the session files before copying them, because that converts those in an earlier format.
         DOCUMENTS.stream()
                 .filter(key -> key.endsWith("-sessions.properties"))
                 .forEach(key -> progress.accept(key + ": "

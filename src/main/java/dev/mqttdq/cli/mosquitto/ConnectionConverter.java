@@ -22,14 +22,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts one {@code connection} into a remote and its bridges. Every option that it does not use gets a comment.
- * Single use.
+ * Converts one {@code connection} section of mosquitto.conf into a remote and its bridges. Every option that it does
+ * not convert gets a comment in the output. An instance converts only once.
+ *
+ * <p>An <i>echo</i> is a forwarded message that comes back because a bridge in the opposite direction subscribes to its
+ * topic. The setting {@code site} stops echoes by tagging messages with an MQTT 5 user property.
  */
 final class ConnectionConverter {
 
-    /** mosquitto tries every 5 s, but only opens a socket; a check here is a whole MQTT connection. */
 
-    /** mosquitto raises a lower value, including 0. */
+    /** The shortest keep-alive. mosquitto raises any lower value to this one, including 0. */
     private static final int MIN_KEEPALIVE_SECONDS = 5;
 
     private static final int MAX_INFLIGHT = 65_535;
@@ -42,7 +44,10 @@ final class ConnectionConverter {
     private final List<TopicRule> rules = new ArrayList<>();
     private final boolean bidirectional;
 
-    /** Whether an incoming rule matches outgoing messages, which only a tag at the remote can tell from others. */
+    /**
+     * Whether an incoming rule matches the outgoing messages. The remote then sends them back, and only a site tag that
+     * survives at the remote can tell them from other messages.
+     */
     private final boolean remoteEchoes;
 
     /** Whether an echo from the remote could go on to another remote, and return from there without end. */
@@ -87,7 +92,10 @@ final class ConnectionConverter {
         return rules.stream().anyMatch(one -> rules.stream().anyMatch(other -> relation.test(one, other)));
     }
 
-    /** Finds out whether this connection relays messages to and from others whose remotes echo them too. */
+    /**
+     * Sets {@link #inHub}: whether this connection's remote echoes, and it relays messages to and from other
+     * connections whose remotes echo too.
+     */
     void compareWith(List<ConnectionConverter> all) {
         List<ConnectionConverter> echoing = all.stream()
                 .filter(other -> other != this && other.remoteEchoes)
@@ -133,7 +141,8 @@ final class ConnectionConverter {
         copyText("remote_username", "username");
         copyText("remote_password", "password");
         convertTls();
-        // The option has one constant delay, or the first and the longest of a back-off.
+        // restart_timeout has either one constant delay, or the first and the longest delay of a back-off. Use the
+        // longest.
         use("restart_timeout")
                 .map(option -> option.number(Math.min(1, option.words().size() - 1)))
                 .ifPresent(seconds -> remote.put("max_reconnect_delay_s", Math.max(1, seconds)));
@@ -156,7 +165,7 @@ final class ConnectionConverter {
         sections.addAll(bridges.keySet());
         boolean exactId = convertClientId(counts.getOrDefault(false, 0));
         if (exactId) {
-            // The one connection has only the remote's settings.
+            // With an exact client ID, all bridges share one connection, which uses only the remote's settings.
             remote.remove("clientid_prefix");
             sections.stream()
                     .filter(section -> section.has("remote", name))
@@ -169,7 +178,8 @@ final class ConnectionConverter {
                     The remote sends outgoing messages on bidirectional topics back, which doubles their traffic. Setting
                     clientid avoids that, if its limits are acceptable.""");
         }
-        // Shared connections cannot fall back to MQTT 3.1.1, so they need a named version.
+        // Share one connection only if mosquitto.conf names the MQTT version, because a shared connection cannot fall
+        // back to MQTT 3.1.1.
         boolean shared = !exactId
                 && counts.getOrDefault(true, 0) > 1
                 && !remoteEchoes
@@ -187,7 +197,10 @@ final class ConnectionConverter {
         return sections;
     }
 
-    /** mosquitto never returns a message over the connection that brought it. The bridges' site does the same. */
+    /**
+     * Adds the settings and warnings for topics that could loop. mosquitto never sends a message back over the
+     * connection that brought it; here the setting {@code site} of the bridges has that effect.
+     */
     private void convertEchoPrevention() {
         if (!anyPair(TopicRule::feeds)) {
             return;
@@ -219,7 +232,10 @@ final class ConnectionConverter {
         }
     }
 
-    /** mosquitto resumes its session at the remote by default, which keeps QoS 2 free of duplicates. */
+    /**
+     * Gives a bridge that publishes with QoS 2 a persistent session at the remote. mosquitto resumes its session there
+     * by default, which keeps QoS 2 free of duplicates.
+     */
     private void convertRemoteSession(HoconSection bridge, List<TopicRule> group, boolean sharedConnection) {
         if (group.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2)
                 || connection.last("cleansession").filter(Directive::isTrue).isPresent()) {
@@ -238,7 +254,10 @@ final class ConnectionConverter {
         }
     }
 
-    /** A bridge can forward the 1 but never the 0, so the remote would show a dead site as connected. */
+    /**
+     * Decides where the connection state, a retained 1 or 0, is published, and excludes its topic from the bridges. A
+     * bridge could forward the 1 (connected) but never the 0, so the remote would show a dead site as connected.
+     */
     private void placeNotification(Notification state, Map<HoconSection, List<TopicRule>> bridges, boolean exactId) {
         String topic = state.option.value();
         Predicate<TopicRule> matches = rule -> new TopicFilter(rule.filter()).matches(topic);
@@ -268,11 +287,15 @@ final class ConnectionConverter {
         }
     }
 
-    /** Returns whether the ID is kept exactly, which needs a single connection. */
+    /**
+     * Converts the client ID at the remote. Returns whether it is kept exactly, in which case all bridges share a
+     * single connection.
+     */
     private boolean convertClientId(int incomingBridges) {
         Optional<Directive> id = connection.last("remote_clientid");
 
-        // On one connection, No Local keeps the remote from sending each outgoing message back. That would cost QoS 2.
+        // With a single connection, the subscription option No Local keeps the remote from sending each outgoing
+        // message back. Do not choose that for QoS 2, which such a connection would downgrade to QoS 1.
         boolean avoidsEchoes = bidirectional && rules.stream().noneMatch(rule -> rule.outgoing() && rule.qos() == 2);
         if ((id.isEmpty() && !avoidsEchoes)
                 || incomingBridgesOverlap()
@@ -293,7 +316,10 @@ final class ConnectionConverter {
         return true;
     }
 
-    /** One session cannot tell the messages of such bridges apart. */
+    /**
+     * Whether two incoming bridges match the same topic. They cannot share one session, because it could not tell their
+     * messages apart.
+     */
     private boolean incomingBridgesOverlap() {
         return anyPair((one, other) -> !one.outgoing() && one.competesWith(other));
     }
@@ -311,7 +337,10 @@ final class ConnectionConverter {
         }
     }
 
-    /** No host name has a comma, so one can only be a separator. */
+    /**
+     * Splits an {@code address} line into servers. A comma counts as a separator too, because no host name contains
+     * one.
+     */
     private static List<String> addresses(Directive address) {
         List<String> servers = address.words().stream()
                 .flatMap(word -> Stream.of(word.split(",")))
@@ -339,7 +368,8 @@ final class ConnectionConverter {
                 && connection.options().stream()
                         .noneMatch(option ->
                                 option.key().matches("bridge_(cafile|capath|certfile|keyfile|psk|identity)"))) {
-            // mosquitto uses no TLS here, even with a password or at port 8883.
+            // mosquitto uses no TLS without these options, even with a password or at port 8883. Write that explicitly
+            // in those cases.
             boolean looksSecure = connection.last("remote_password").isPresent()
                     || connection
                             .last("address")
@@ -390,7 +420,7 @@ final class ConnectionConverter {
         }
     }
 
-    /** Remarks on the expiry of a session that mosquitto would keep. */
+    /** Adds a comment that the session expires here, whereas mosquitto would keep it without a time limit. */
     static void keepSession(HoconSection broker) {
         broker.comment(
                 "mosquitto's bridge keeps its session without a time limit. Here it expires, with its messages, after "
@@ -398,7 +428,8 @@ final class ConnectionConverter {
     }
 
     /**
-     * mosquitto's private bridge protocol keeps retain flags in any version. A standard client needs MQTT 5 for that.
+     * Converts an MQTT version before 5 for the incoming topics, with a warning about retain flags. mosquitto's private
+     * bridge protocol keeps those flags in any version, but a standard client needs MQTT 5 for that.
      */
     private void convertOlderSubscriberVersion(Directive option) {
         if (version(option).equals("v3")) {
@@ -451,11 +482,13 @@ final class ConnectionConverter {
         }
         convertQos(bridge, group);
         if (group.stream().anyMatch(rule -> rules.stream().anyMatch(rule::meets))) {
-            // Sites may share a host name or, with separate accounts, a client ID.
+            // Use the random site ID, because several sites may share a host name or, with separate accounts, a client
+            // ID.
             bridge.put("site", SitePlaceholders.SITE_ID + "." + name);
         }
         if (mapping.outgoing()) {
-            // mosquitto keeps the order across topics. Towards the local broker, that is the default.
+            // mosquitto keeps the order across topics, which needs one partition here. An incoming bridge has one by
+            // default.
             bridge.put("pool_size", 1);
             bridge.put("buffer_pool_size", 1);
         }
@@ -467,7 +500,10 @@ final class ConnectionConverter {
                 .ifPresent(option -> section.put("keepalive_s", Math.max(option.number(0), MIN_KEEPALIVE_SECONDS)));
     }
 
-    /** An explicit limit is kept, because it often keeps a site below the remote's rate limit. */
+    /**
+     * Converts {@code max_inflight_messages}. An explicit limit is kept, because it often keeps a site below the
+     * remote's rate limit.
+     */
     private void convertWindow(HoconSection bridge) {
         Optional<Directive> limit = global.last("max_inflight_messages");
         int messages = limit.map(option -> option.number(0)).orElse(0);

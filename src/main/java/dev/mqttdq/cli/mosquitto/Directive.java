@@ -38,7 +38,10 @@ record Directive(String location, String key, String value) {
         };
     }
 
-    /** The leading digits, as mosquitto reads them. Capped at the largest int, since MQTT uses 2^32 - 1 for "never". */
+    /**
+     * Parses the leading digits of the word at this position, as mosquitto does. The result is capped at the largest
+     * int, since MQTT uses 2^32 - 1 for "never".
+     */
     int number(int position) {
         Matcher digits = NUMBER.matcher(words().get(position));
         if (!digits.lookingAt()) {
@@ -51,7 +54,7 @@ record Directive(String location, String key, String value) {
         return new IllegalArgumentException(describe(cause));
     }
 
-    /** Omits secret values. */
+    /** Formats a note about this line, with its location. It omits the value if that is a secret. */
     String describe(String note) {
         return location + ": " + key + (key.endsWith("password") || key.endsWith("psk") ? "" : " " + value) + ": "
                 + note;

@@ -73,8 +73,8 @@ final class MosquittoConfig {
     }
 
     /**
-     * {@code port} and {@code bind_address} define it wherever they are. Its other options precede the first listener
-     * line.
+     * Adds mosquitto's default listener, if {@code port} or {@code bind_address} appears anywhere in the files. Its
+     * other options are those before the first {@code listener} line.
      */
     private void addDefaultListener() {
         Optional<Directive> port = global.last("port");
@@ -145,8 +145,8 @@ final class MosquittoConfig {
     }
 
     /**
-     * A bridge's {@code topic} line has a direction after its pattern. That of an ACL file has no more than an access
-     * type before it.
+     * Whether the line seems to come from an ACL file. There, a {@code topic} line has at most an access type before
+     * its pattern, whereas that of a bridge has a direction after it.
      */
     private boolean isAclRule(Directive option) {
         if (!option.key().equals("topic")) {

@@ -182,7 +182,7 @@ public final class MosquittoImport {
         }
     }
 
-    /** Since mosquitto 2.1, a listener can also serve its HTTP API. */
+    /** Whether the listener serves MQTT. Since mosquitto 2.1, a listener can serve the HTTP API instead. */
     private static boolean speaksMqtt(Section listener) {
         return listener.last("protocol")
                         .map(option -> option.words().contains("mqtt"))

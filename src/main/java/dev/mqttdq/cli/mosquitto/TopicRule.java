@@ -13,7 +13,7 @@ record TopicRule(Directive directive, boolean outgoing, String pattern, int qos,
 
     private static final String TOPIC = "${topic}";
 
-    /** Rules with equal mappings share a bridge. */
+    /** How a rule rewrites topics. Rules with equal mappings are converted into one bridge. */
     record Mapping(boolean outgoing, String stripPrefix, String template) {}
 
     static Stream<TopicRule> parse(Directive directive) {
@@ -39,7 +39,10 @@ record TopicRule(Directive directive, boolean outgoing, String pattern, int qos,
         return from + pattern;
     }
 
-    /** Requires a valid {@link #filter}. */
+    /**
+     * Expresses the rule's prefixes as {@code strip_prefix} and {@code remote_topic}. It requires a valid
+     * {@link #filter}.
+     */
     Mapping mapping() {
         boolean wholeLevels = from.isEmpty() || from.endsWith("/");
         if (pattern.isEmpty() || !wholeLevels && !pattern.contains("+") && !pattern.contains("#")) {

@@ -15,7 +15,7 @@ public final class Formats {
 
     private Formats() {}
 
-    /** The two largest units, such as {@code 3d4h} or {@code 45s}. */
+    /** Formats a duration with its two largest units, such as {@code 3d4h} or {@code 45s}. */
     public static String duration(Duration duration) {
         long seconds = Math.max(0, duration.toSeconds());
         if (seconds < 60) {
@@ -44,7 +44,7 @@ public final class Formats {
         return Arrays.stream(values).map(value -> Objects.toString(value, "")).toList();
     }
 
-    /** Based on 1024, like sizes in the configuration. */
+    /** Formats a size in units of 1024, like the sizes in the configuration. */
     public static String bytes(double bytes) {
         List<String> units = List.of("B", "KB", "MB", "GB", "TB");
         double value = bytes;

@@ -6,7 +6,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Reads and prints JSON trees. Commands print these instead of records, which would drop a newer service's fields. */
+/**
+ * Reads and prints JSON trees. Commands print these trees instead of the parsed records, because a record would drop
+ * the fields that a newer service has added.
+ */
 public final class Json {
 
     private Json() {}

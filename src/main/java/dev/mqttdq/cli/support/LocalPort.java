@@ -32,27 +32,30 @@ public enum LocalPort {
         return isFile ? location.replaceFirst("^file:", "") : null;
     }
 
-    /** The management port inherits the TLS settings of the API. */
+    /** Reads a TLS variable of this port. The management port falls back to the API's variable, as the service does. */
     private String ssl(Terminal terminal, String name) {
         return terminal.variable(prefix + "SSL_" + name, terminal.variable(API.prefix + "SSL_" + name, ""));
     }
 
     private String host(Terminal terminal) {
         String address = terminal.variable(prefix + "ADDRESS", "");
-        // A certificate is more likely to name localhost than its address.
+        // Prefer the name localhost to 127.0.0.1, because a certificate is more likely to list it.
         if (address.isEmpty() || address.equals("127.0.0.1") || !isOfThisMachine(address)) {
             return "localhost";
         }
         return address.contains(":") && !address.startsWith("[") ? "[" + address + "]" : address;
     }
 
-    /** Other programs use these variable names too, and the credentials must not reach their servers. */
+    /**
+     * Whether the host is this machine. Other programs use variables such as {@code SERVER_ADDRESS} too, and the
+     * credentials must not be sent to their servers.
+     */
     static boolean isOfThisMachine(String host) {
         try {
             InetAddress address = InetAddress.getByName(host);
             return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (IOException e) {
-            // The service cannot listen there either.
+            // The service could not listen on an address that does not resolve either.
             return false;
         }
     }

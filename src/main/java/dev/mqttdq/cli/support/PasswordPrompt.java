@@ -21,7 +21,7 @@ public final class PasswordPrompt {
         if (!terminal.in().equals(System.in) || !stty("-echo")) {
             return lines.readLine();
         }
-        // A hook also runs after Ctrl+C.
+        // Restore the echo in a shutdown hook, because that also runs after Ctrl+C.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stty("echo")));
         terminal.err().print("Password: ");
         terminal.err().flush();
@@ -30,7 +30,10 @@ public final class PasswordPrompt {
         return password;
     }
 
-    /** Returns false if standard input is no terminal, or if this system lacks the program. */
+    /**
+     * Runs {@code stty} with this argument. Returns false if standard input is no terminal, or if this system lacks the
+     * program.
+     */
     static boolean stty(String mode) {
         try {
             Process stty = new ProcessBuilder("stty", mode)

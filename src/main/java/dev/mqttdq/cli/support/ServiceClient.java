@@ -126,8 +126,8 @@ public final class ServiceClient {
     }
 
     /**
-     * Uses {@link HttpClient}, because {@link HttpURLConnection} cannot send this method. The other requests avoid that
-     * client, because starting it adds about half a second of processor time to a command.
+     * Sends a PATCH with {@link HttpClient}, because {@link HttpURLConnection} does not support that method. The other
+     * requests avoid that client, because starting it adds about half a second of processor time to a command.
      */
     public JsonNode patch(String path, String body) {
         try {
@@ -232,7 +232,10 @@ public final class ServiceClient {
                 .map(login -> "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The generated password belongs to the service on this machine, and must not reach another server. */
+    /**
+     * The configured password, or else the generated one from the data directory. The generated password is used only
+     * if the host is this machine, because it must not reach another server.
+     */
     private @Nullable String password(String host) throws IOException {
         String configured = terminal.variable("SPRING_SECURITY_USER_PASSWORD", "");
         if (!configured.isEmpty()) {
@@ -293,7 +296,10 @@ public final class ServiceClient {
         return new CommandFailure(ExitCode.UNREACHABLE, describe(cause), cause);
     }
 
-    /** Java has no exception types for most of these causes. */
+    /**
+     * Explains a failed request, with advice. It matches on the exception's message, because Java has no exception
+     * types for most of these causes.
+     */
     private String describe(Exception failure) {
         String message = Objects.requireNonNullElse(
                 failure.getMessage(), failure.getClass().getSimpleName());

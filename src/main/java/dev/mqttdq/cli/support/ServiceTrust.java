@@ -22,8 +22,9 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The certificates that a command trusts instead of Java's CAs. The service's own certificate identifies it under any
- * host name, because few certificates name localhost. Uses only the JDK, since the commands' class path lacks Spring.
+ * The certificates that a command trusts instead of Java's CAs. If the server presents exactly one of them, the host
+ * name is not checked, because few certificates name localhost. This class uses only the JDK, since the commands' class
+ * path lacks Spring.
  */
 final class ServiceTrust extends X509ExtendedTrustManager {
 

@@ -24,12 +24,15 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
         return Objects.requireNonNullElse(variables.apply(name), fallback);
     }
 
-    /** Prints a line of the result. It can hold untrusted text, as can that of the next two methods. */
+    /**
+     * Prints a line of the result to standard output. The line may hold untrusted text, because control characters are
+     * replaced.
+     */
     public void print(String line) {
         out.println(printable(line));
     }
 
-    /** Prints a line that is not part of the result. */
+    /** Prints a line that is not part of the result to standard error, with control characters replaced. */
     public void inform(String line) {
         err.println(printable(line));
     }
@@ -47,7 +50,12 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
         printRows(Stream.concat(Stream.of(header), body).toList(), new int[header.size()]);
     }
 
-    /** @param widths of the columns so far; they grow to fit these rows, so that a later call can continue the table */
+    /**
+     * Prints rows in aligned columns.
+     *
+     * @param widths the widths of the columns so far. They grow to fit these rows, so that a later call can continue
+     *     the table.
+     */
     public void printRows(List<List<String>> rows, int[] widths) {
         rows.forEach(row -> Arrays.setAll(
                 widths, column -> Math.max(widths[column], row.get(column).length())));
