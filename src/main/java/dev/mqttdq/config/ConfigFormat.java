@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The syntax of a configuration text. The file's extension or the request's content type selects it. */
 public enum ConfigFormat {
-    /** It includes JSON. */
+    /** HOCON, which includes JSON. */
     HOCON,
     YAML;
 
@@ -14,7 +14,7 @@ public enum ConfigFormat {
         return fileName.matches("(?i).*\\.ya?ml") ? YAML : HOCON;
     }
 
-    /** Empty if the type names no format, like the one that curl sends by default. */
+    /** The format that a content type names. Empty if it names none, like the form type that curl sends by default. */
     public static Optional<ConfigFormat> ofContentType(@Nullable String contentType) {
         String type = String.valueOf(contentType).toLowerCase(Locale.ROOT);
         if (type.contains("yaml")) {

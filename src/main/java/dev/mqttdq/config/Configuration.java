@@ -86,7 +86,10 @@ public record Configuration(
         return ConfigurationNotes.of(this);
     }
 
-    /** Whether the node name distinguishes this site from others. */
+    /**
+     * Whether the node name appears in a setting or in the status topic at a remote, and so distinguishes this site
+     * from others.
+     */
     public boolean publishesNodeName() {
         return templates.values().stream().anyMatch(value -> value.toString().contains(SitePlaceholders.NODE))
                 || (notifying.topic().contains(SitePlaceholders.NODE)
@@ -101,8 +104,8 @@ public record Configuration(
     }
 
     /**
-     * The addresses that came from variables, for the log. A variable that another kind of setting uses too is left
-     * out, because it may hold a secret.
+     * Log lines that show the server addresses which came from variables. A variable that another kind of setting uses
+     * too is left out, because it may hold a secret.
      */
     public List<String> resolvedServers() {
         List<String> lines = new ArrayList<>();
@@ -141,9 +144,10 @@ public record Configuration(
     }
 
     /**
-     * False if clients use the listener instead, and nothing sets or uses {@code local}.
+     * Whether this site has a local broker. It is assumed to have none if queues or bridges use the built-in listener,
+     * and nothing sets or uses {@code local}.
      *
-     * @param allQueues including those that were created through the API
+     * @param allQueues all message queues, including those that were created through the API
      */
     public boolean hasLocalBroker(Collection<MessageQueueSettings> allQueues) {
         if (!implied.contains(LOCAL_SERVER)) {
@@ -191,7 +195,7 @@ public record Configuration(
         return doubled ? cluster.shareGroup() + "." + bridge.name() : cluster.shareGroup();
     }
 
-    /** The enabled bridges that subscribe with this broker's exact client ID; none if it has no such ID. */
+    /** The enabled bridges that subscribe with this broker's fixed {@code clientid}; none if that is not set. */
     public List<BridgeSettings> subscribersWithClientIdOf(BrokerSettings broker) {
         String clientId = broker.link().clientid();
         return clientId == null

@@ -39,7 +39,8 @@ final class ConfigurationNotes {
                 configuration.queues().listener().rules();
         for (int index = 0; index < rules.size(); index++) {
             MessageQueuesSettings.Rule rule = rules.get(index);
-            // A client chooses its own ID, unless the rule fixes it.
+            // A client can choose any client ID, so that placeholder counts as a wildcard unless the rule requires a
+            // certain ID.
             String anyId = rule.clientId() == null ? "+" : ClientPlaceholders.CLIENT_ID;
             if (rule.allow()
                     && !rule.publish()

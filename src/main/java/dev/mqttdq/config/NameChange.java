@@ -6,7 +6,8 @@ import dev.mqttdq.message.Printable;
  * The data directory was last used under another node name. Only the operator knows whether the site was renamed, or
  * whether it is a copy whose original still uses the stored broker sessions.
  *
- * @param mayPredateUpgrade whether release 0.5.0, which recorded only the first name, may have run under the new one
+ * @param mayPredateUpgrade whether the name may have changed while release 0.5.0 was running, which recorded only the
+ *     first name that it saw
  */
 public record NameChange(String formerName, Answer answer, boolean mayPredateUpgrade) {
 

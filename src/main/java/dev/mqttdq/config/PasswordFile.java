@@ -51,7 +51,8 @@ public final class PasswordFile {
 
     /**
      * @param label names the file in warnings
-     * @param previous earlier {@link #hashes}; unchanged ones are shared, and not validated again
+     * @param previous the {@link #hashes} of an earlier reading. A hash that is unchanged is reused, and not validated
+     *     again.
      */
     public static PasswordFile read(String label, Path file, Map<String, String> previous, int maxUsers)
             throws IOException {
@@ -87,12 +88,15 @@ public final class PasswordFile {
         return users.size() > MAX_LISTED_LINES ? first + " and " + (users.size() - MAX_LISTED_LINES) + " more" : first;
     }
 
-    /** Whether it locks out more than a few users. */
+    /** Whether the file is too large, or has more bad lines than valid users, so that many users cannot log in. */
     public boolean locksOutMany() {
         return tooLarge || badLines > hashes.size();
     }
 
-    /** Lines end with LF, CRLF or CR. Unlike {@code BufferedReader}, this bounds their length. */
+    /**
+     * Splits the input into lines that end with LF, CRLF or CR. Unlike {@code BufferedReader}, this bounds their
+     * length.
+     */
     private void readLines(InputStream in) throws IOException {
         byte[] buffer = new byte[BUFFER_BYTES];
         byte[] line = new byte[MAX_LINE_BYTES + 1];
@@ -127,7 +131,7 @@ public final class PasswordFile {
         if (line.isEmpty() || line.startsWith("#")) {
             return;
         }
-        // Both tools ignore a third field.
+        // Ignore a third field, as mosquitto and htpasswd do.
         String[] fields = line.split(":", 3);
         if (length > MAX_LINE_BYTES) {
             badLine("is longer than " + MAX_LINE_BYTES + " bytes");
@@ -157,7 +161,7 @@ public final class PasswordFile {
         }
         String earlier = hashes.put(name, hash);
         if (earlier != null && !earlier.equals(hash)) {
-            // Either one may be the password that the operator meant to revoke.
+            // Accept neither hash, because either may belong to the password that the operator meant to revoke.
             lockOut(name, "repeats a name with another hash", "keep one of its lines");
         }
     }
@@ -182,7 +186,7 @@ public final class PasswordFile {
             warnings.add(label + " is too large for a heap that holds " + maxUsers + " users, so those from line "
                     + lineNumber + " on are locked out; raise -Xmx");
         }
-        // With -U, mosquitto_passwd would also hash the hashes.
+        // Suggest mosquitto_passwd -U only if no line has a hash, because it would hash existing hashes again.
         if (!hasAnyHash && !lockedOut.isEmpty()) {
             warnings.add(label
                     + " has no hashes; if its passwords are plain text, convert it once with mosquitto_passwd -U");

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads {@code engine.kafka.plugin_dir}. Only startup does, because a configuration check may run where the directory
- * is absent.
+ * Finds the jars in {@code engine.kafka.plugin_dir}. This happens only at startup and not during validation, because a
+ * configuration check may run where the directory is absent.
  */
 public final class PluginDirectory {
     private static final Logger log = LoggerFactory.getLogger(PluginDirectory.class);
@@ -37,7 +37,7 @@ public final class PluginDirectory {
         List<URL> urls = new ArrayList<>();
         for (Path file : files) {
             try {
-                // A class loader would skip a damaged jar silently.
+                // Open each jar once, because a class loader would skip a damaged one silently.
                 new JarFile(file.toFile()).close();
                 urls.add(file.toUri().toURL());
             } catch (IOException e) {

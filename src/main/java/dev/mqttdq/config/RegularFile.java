@@ -30,7 +30,7 @@ public final class RegularFile {
         }
     }
 
-    /** For a caller that limits the size itself. */
+    /** Opens the file without a size limit, for a caller that enforces its own. */
     public static InputStream open(Path file) throws IOException {
         if (!Files.exists(file)) {
             throw new NoSuchFileException(file.toString(), null, "does not exist");
@@ -49,12 +49,13 @@ public final class RegularFile {
                     .decode(ByteBuffer.wrap(read(file)))
                     .toString());
         } catch (CharacterCodingException e) {
-            // Not chained: the status shows the deepest cause, and this one would name neither file nor encoding.
+            // Do not chain the cause. The status shows the deepest cause, and this one would name neither the file nor
+            // the encoding.
             throw new NotUtf8Exception(file);
         }
     }
 
-    /** For text that is decoded elsewhere. Editors on Windows begin a file with this mark. */
+    /** Removes a leading byte order mark, with which editors on Windows begin a file. */
     public static String withoutByteOrderMark(String text) {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }

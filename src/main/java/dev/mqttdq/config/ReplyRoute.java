@@ -22,7 +22,10 @@ public record ReplyRoute(
         @Nullable String bridge,
         @Nullable String replyTopic) {
 
-    /** @param responseTopic that of a request which this bridge forwards, as the requester wrote it */
+    /**
+     * @param responseTopic the Response Topic of a request that the bridge {@code request} forwards, as the requester
+     *     wrote it
+     */
     public static ReplyRoute of(Configuration configuration, BridgeSettings request, String responseTopic) {
         List<BridgeSettings> opposite = configuration.bridges().values().stream()
                 .filter(other -> other.enable() && isOpposite(other, request))
@@ -54,8 +57,9 @@ public record ReplyRoute(
     }
 
     /**
-     * Whether the reply returns on the same topic, or the requester has written the remote's prefix itself. Such a
-     * requester waits on the topic without the prefix, and would miss a reply that still has it.
+     * Whether this bridge already returns the reply if the Response Topic is not rewritten. That is so if it keeps the
+     * topic, or strips a prefix which the requester has added itself. Such a requester waits on the topic without the
+     * prefix, and would miss a reply that still has it.
      */
     private static boolean worksUnchanged(BridgeSettings back, String responseTopic) {
         if (!forwards(back, responseTopic)) {
@@ -65,7 +69,7 @@ public record ReplyRoute(
                 || !back.stripped(responseTopic).equals(responseTopic);
     }
 
-    /** A bridge that forwards messages of the first topic to the second. */
+    /** Finds a bridge that forwards messages of the topic {@code from} under the topic {@code to}. */
     private static Optional<BridgeSettings> restoring(List<BridgeSettings> bridges, String from, String to) {
         return bridges.stream()
                 .filter(back -> forwards(back, from) && back.remoteTopic(from).equals(to))
@@ -78,7 +82,10 @@ public record ReplyRoute(
                 && bridge.remoteTopicProblem(topic) == null;
     }
 
-    /** A batched link delivers no single message to the broker at its other end. */
+    /**
+     * Whether {@code back} connects the same two brokers as {@code request}, in the other direction. A bridge that
+     * sends or unpacks batches does not count, because the broker between its two ends sees no single messages.
+     */
     private static boolean isOpposite(BridgeSettings back, BridgeSettings request) {
         if (back.batch().isEnabled() || back.unbatch()) {
             return false;
@@ -86,7 +93,10 @@ public record ReplyRoute(
         return isSame(back.source(), request.remote()) && isSame(back.remote(), request.source());
     }
 
-    /** A broker can give each account its own topics, so the address alone proves nothing. */
+    /**
+     * Whether both are the same broker with the same account. The address alone is not enough, because a broker can
+     * give each account its own topics.
+     */
     private static boolean isSame(BrokerSettings one, BrokerSettings other) {
         return one.server().equals(other.server()) && one.username().equals(other.username());
     }

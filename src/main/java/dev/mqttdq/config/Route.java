@@ -74,9 +74,9 @@ public record Route(
     }
 
     /**
-     * Why a template makes no valid topic of this one; null if it does.
+     * Why the template cannot turn this topic into a valid remote topic; null if it can.
      *
-     * @param topic without {@code strip_prefix}
+     * @param topic the source topic, after {@code strip_prefix} was removed
      */
     public static @Nullable String problemOf(TopicTemplate template, String topic) {
         String missingLevel = template.problemWith(topic);
@@ -97,8 +97,8 @@ public record Route(
     }
 
     /**
-     * The topic that the source broker sees. With {@code unbatch}, that is the longest matching start of the message's
-     * topic.
+     * The topic that the source broker sees. With {@code unbatch}, that is the topic of the batch which carries the
+     * message: the longest prefix of the message's topic that matches the bridge's filter.
      */
     private static String onWire(BridgeSettings bridge, String topic) {
         for (int end = topic.lastIndexOf('/'); bridge.unbatch() && end > 0; end = topic.lastIndexOf('/', end - 1)) {
@@ -122,7 +122,7 @@ public record Route(
         String remoteTopic = bridge.remoteTopic(topic);
         String problem = problemOf(bridge.remoteTopic(), bridge.stripped(topic));
         if (bridge.unbatch() && onWire.equals(topic)) {
-            // The topic of a batch stands for all messages in it.
+            // The given topic is that of a batch, so show the remote topic as a filter for all messages in it.
             List<String> all = bridge.remoteTopics(topic + "/#");
             remoteTopic = all.get(all.size() - 1);
             problem = null;

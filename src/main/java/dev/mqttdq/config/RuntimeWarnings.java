@@ -5,10 +5,10 @@ import java.util.List;
 /** A bean with warnings that arise while the service runs. The status shows them with those of the configuration. */
 public interface RuntimeWarnings {
 
-    /** Thread-safe and non-blocking. */
+    /** The current warnings. This method must be thread-safe and must not block. */
     List<String> warnings();
 
-    /** Whether one of the warnings prevents the status ok. */
+    /** Whether one of the warnings changes the overall status from {@code ok} to {@code degraded}. */
     default boolean degradesStatus() {
         return false;
     }

@@ -30,7 +30,10 @@ public final class DefeatedDenyRules {
                                 .anyMatch(denied -> admits(allow, allowed, deny, denied, before)));
     }
 
-    /** Whether a client of both rules reaches a topic of both filters, past the deny rules before the allow rule. */
+    /**
+     * Whether some client that both rules select can use a topic that both filters match, without being stopped by a
+     * deny rule before the allow rule.
+     */
     private static boolean admits(Rule allow, String allowed, Rule deny, String denied, List<Rule> before) {
         RuleClient client = new RuleClient();
         if (!client.narrowTo(allow)

@@ -6,14 +6,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The topics that the author of an exclusion may have meant. It may be mistyped, stand for all levels below it, lack
- * its first levels, or have a remote's prefix before them.
+ * Guesses which topics the author of an {@code exclude_topic} may have meant. The exclusion may be mistyped, stand for
+ * all levels below it, lack its first levels, or have a remote's prefix before them.
  */
 final class ExclusionReadings {
 
     private ExclusionReadings() {}
 
-    /** Whether any such reading matches a topic of these filters. */
+    /** Whether the exclusion, read in any of those ways, matches a topic of these filters. */
     static boolean mayMeanAny(String excluded, List<String> filters) {
         List<String> levels = levelsOf(excluded);
         List<List<String>> all =
@@ -21,7 +21,7 @@ final class ExclusionReadings {
         if (levels.isEmpty()) {
             return true;
         }
-        // An exclusion that begins like a filter is written from the first level.
+        // If the exclusion begins with the first level of a filter, assume that it lacks no levels and has no prefix.
         boolean isWhole =
                 !isWildcard(levels.get(0)) && all.stream().anyMatch(filter -> filter.indexOf(levels.get(0)) == 0);
         return all.stream().anyMatch(filter -> isWhole ? fits(levels, filter) : fitsShifted(levels, filter));
@@ -59,7 +59,7 @@ final class ExclusionReadings {
         return level.equals("+") || level.equals("#");
     }
 
-    /** Ignores stray slashes and spaces. */
+    /** Splits a filter into its levels, ignoring stray slashes and spaces. */
     private static List<String> levelsOf(String filter) {
         return Stream.of(filter.split("/", -1))
                 .map(String::strip)

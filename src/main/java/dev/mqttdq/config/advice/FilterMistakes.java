@@ -24,10 +24,13 @@ public final class FilterMistakes {
     private static final Pattern FOREIGN_WILDCARD = Pattern.compile("\\*|(?<![^/])>(?![^/])");
     private static final Pattern SEPARATOR = Pattern.compile("[\\s,;|]");
 
-    /** A broker's own topics. A single level, such as Homie's {@code $state}, is rather the end of a longer topic. */
+    /**
+     * Matches the start of a broker's own topics, such as {@code $SYS/}. A single level, such as Homie's
+     * {@code $state}, is more likely the end of a longer topic.
+     */
     private static final Pattern RESERVED = Pattern.compile("\\$\\w+/");
 
-    /** The first level comes again behind a separator. */
+    /** Matches a text in which the first level appears again after a separator, as in {@code a/1, a/2}. */
     private static final Pattern REPEATED_ROOT = Pattern.compile("^([^/]++/).*?[\\s,;|]\\1");
 
     private static final String WILDCARDS = "; use + for one level, or # for all remaining levels";
@@ -56,7 +59,10 @@ public final class FilterMistakes {
         }
     }
 
-    /** Beside a filter that matches the rest, a leading {@code !} is meant as an exclusion, which fails. */
+    /**
+     * Reports filters that start with {@code !}, which MQTT reads literally. If another filter matches the rest, the
+     * author meant an exclusion that does not work, so it is refused. Otherwise it is a warning.
+     */
     private static void checkNegations(String key, List<String> values, boolean isOfQueue, ValidationReport findings) {
         String remedy = isOfQueue ? "a queue has no exclusions" : "list such topics in exclude_topic, without the '!'";
         String effect = "'!', which is part of the topic and excludes nothing; " + remedy;
@@ -73,7 +79,10 @@ public final class FilterMistakes {
         }
     }
 
-    /** An exclusion that misses its topics sends them out, so a doubt that is a warning elsewhere is refused here. */
+    /**
+     * Checks {@code exclude_topic}. An exclusion that misses its topics lets them be forwarded, so some mistakes that
+     * are only warnings in other filters are refused here.
+     */
     public static void checkExclusions(Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
         String path = "bridges." + bridge.name();
         String key = path + ".exclude_topic";
@@ -100,7 +109,8 @@ public final class FilterMistakes {
         if (excluded.contains("${")) {
             return "excludes nothing, because it has a placeholder that is not replaced; write the level itself, or + for any one level";
         }
-        // A level that a filter has too is evidently a name.
+        // A level that also occurs in one of the bridge's filters is evidently a literal name, whatever characters it
+        // has.
         Set<String> names = received.stream()
                 .flatMap(filter -> Stream.of(filter.split("/", -1)))
                 .collect(Collectors.toSet());
@@ -120,7 +130,10 @@ public final class FilterMistakes {
         return null;
     }
 
-    /** A name can have a comma too. In a list, the text after it is itself a topic that the bridge receives. */
+    /**
+     * Whether one exclusion seems to hold several filters. A comma alone proves nothing, because a level can contain
+     * one, so the text after it must itself be a topic that the bridge receives.
+     */
     private static boolean holdsSeveral(String excluded, List<String> received) {
         if (REPEATED_ROOT.matcher(excluded).find()) {
             return true;
@@ -145,12 +158,17 @@ public final class FilterMistakes {
                 .toList();
     }
 
-    /** Whether an exclusion that matches no received topic is merely needless, and not a failed attempt at one. */
+    /**
+     * Whether an exclusion that matches no received topic is merely needless, and not a failed attempt to exclude one.
+     */
     private static boolean isHarmless(Configuration configuration, String excluded, List<String> received) {
         return isOfAnotherBridge(configuration, excluded) || !ExclusionReadings.mayMeanAny(excluded, received);
     }
 
-    /** Whether another bridge selects these topics by their first level, so that they are written in full. */
+    /**
+     * Whether the exclusion matches a filter of any bridge that begins with a literal level. It is then a correctly
+     * written topic, although this bridge does not receive it.
+     */
     private static boolean isOfAnotherBridge(Configuration configuration, String excluded) {
         List<String> named = configuration.bridges().values().stream()
                 .flatMap(other -> received(other).stream())
@@ -173,7 +191,8 @@ public final class FilterMistakes {
             String shown = Printable.of(configuration.shown(key, excluded.value()));
             boolean isNeedless = forwarded.stream().noneMatch(levels::overlaps);
             if (isNeedless && RESERVED.matcher(excluded.value()).lookingAt()) {
-                // No wildcard matches these topics, which many a careful author does not rely on.
+                // A leading wildcard never matches topics that start with $, but a careful author may exclude them
+                // anyway.
                 continue;
             }
             if (isNeedless && isHarmless(configuration, excluded.value(), received)) {
@@ -198,7 +217,10 @@ public final class FilterMistakes {
         }
     }
 
-    /** A prefix that the source's own topics have too says nothing. */
+    /**
+     * Whether the exclusion starts with the prefix of {@code remote_topic}, as if it applied to remote topics. That
+     * does not count if the source's topics have this prefix too.
+     */
     private static boolean isRemoteForm(BridgeSettings bridge, String remotePrefix, TopicFilter excluded) {
         if (!remotePrefix.endsWith("/") || !excluded.value().startsWith(remotePrefix)) {
             return false;
@@ -207,7 +229,10 @@ public final class FilterMistakes {
                 .noneMatch(filter -> filter.value().startsWith(remotePrefix));
     }
 
-    /** For the service only: a command often runs without the service's variables. */
+    /**
+     * Refuses an exclusion whose variable is not set. Only the service calls this, because a command often runs without
+     * the service's variables.
+     */
     public static void refuseUnsetExclusions(Configuration configuration, ValidationReport findings) {
         configuration.bridges().values().stream()
                 .filter(bridge -> bridge.unsetExclusion().isPresent())
@@ -221,7 +246,8 @@ public final class FilterMistakes {
     }
 
     /**
-     * A comma can be meant, as in coordinates. It is suspect before a space, or if both of its sides look like topics.
+     * Whether a filter looks like a comma-separated list: a comma precedes a space, or has what looks like a topic on
+     * both sides. Other commas can be intended, as in coordinates.
      */
     private static boolean isCommaList(String filter) {
         return filter.contains(", ") || COMMA_BETWEEN_TOPICS.matcher(filter).find();

@@ -21,18 +21,21 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Warns if a queue's groups do not fit its filter, the ACL rules, or the bridges that feed it. */
+/**
+ * Warns if the groups of a queue do not fit its filter, the ACL rules, or the bridges that feed it. A <i>group</i> is
+ * the messages whose topics share their first {@code group_levels} levels, usually those of one device.
+ */
 final class GroupMistakes {
 
     private GroupMistakes() {}
 
-    /** The warning starts with a key of the queue. */
+    /** Warns if all messages would form one group. The warning starts with a key of the queue. */
     static void warnOfLevels(MessageQueueSettings queue, ValidationReport findings) {
         String filter = queue.topicFilter().value();
         List<String> levels = levelsOf(filter);
         int literal =
                 (int) levels.stream().takeWhile(level -> !isWildcard(level)).count();
-        // Without a +, one group may be meant, for a strict order.
+        // If the filter has no +, a single group may be intended, to get a strict order.
         if (queue.hasGroups() && queue.groupLevels() <= literal && levels.contains("+")) {
             findings.warn(
                     "group_levels ends before the + of topic_filter, so all messages form one group; set group_levels = "
@@ -71,7 +74,10 @@ final class GroupMistakes {
         return rule.username() == null && (rule.clientId() == null || ClientPlaceholders.occurIn(rule.clientId()));
     }
 
-    /** A rule for one client is taken to be for a sending application, unless its topic names that client. */
+    /**
+     * Whether the rule seems to be for devices. A rule for a single client is assumed to be for an application that
+     * sends commands, unless its topic names that client.
+     */
     private static boolean isForDevices(MessageQueuesSettings.Rule rule, String topic) {
         return appliesToAll(rule)
                 || ClientPlaceholders.occurIn(topic)
@@ -101,7 +107,10 @@ final class GroupMistakes {
         }
     }
 
-    /** Empty if the topic of an allow rule serves some queue, or concerns none. */
+    /**
+     * Why the topic of an allow rule does not fit the queue that it names. Empty if it fits some queue, or concerns
+     * none.
+     */
     private static Optional<String> mistakeOf(String topic, Collection<MessageQueueSettings> queues) {
         String[] parts = topic.split("/", 3);
         if (parts.length < 2 || !parts[0].equals("$queue")) {
@@ -122,7 +131,10 @@ final class GroupMistakes {
                 "allows no subscription that queue " + queue.name() + " accepts; " + correction(filter, queue));
     }
 
-    /** Whether the groups reach into the {@code #} that a rule gives to one client. */
+    /**
+     * A warning if the rule gives one client all topics below a {@code #}, but {@code group_levels} is so deep that
+     * those topics form many groups.
+     */
     private static Optional<String> tooDeep(@Nullable String filter, MessageQueueSettings queue) {
         List<String> rule = filter == null ? List.of() : levelsOf(filter);
         List<String> stored = levelsOf(queue.topicFilter().value());
@@ -145,7 +157,11 @@ final class GroupMistakes {
                 .overlaps(new FilterLevels(queue.topicFilter().value()));
     }
 
-    /** @param filter the rule's levels after the queue's name; null if it has none */
+    /**
+     * Whether the rule allows a subscription that the queue accepts.
+     *
+     * @param filter the rule's levels after the queue's name; null if it has none
+     */
     private static boolean allowsReading(@Nullable String filter, MessageQueueSettings queue) {
         if (filter == null) {
             return !queue.servesDevices();
@@ -153,7 +169,7 @@ final class GroupMistakes {
         List<String> stored = levelsOf(queue.topicFilter().value());
         List<String> allowed = levelsOf(filter);
         for (int i = 0; i < Math.min(stored.size(), allowed.size()); i++) {
-            // Some client's name can equal the queue's level.
+            // A placeholder can match the queue's literal level, because some client may have that name.
             if (ClientPlaceholders.occurIn(allowed.get(i)) && !isWildcard(stored.get(i))) {
                 allowed.set(i, stored.get(i));
             }
@@ -161,12 +177,16 @@ final class GroupMistakes {
         String subscription = queue.hasGroups()
                 ? queue.filterOf(groupOf(allowed, queue))
                 : queue.topicFilter().value();
-        // Behind the queue's name, a leading wildcard also matches a level that starts with $.
+        // Compare the full subscriptions, because after the queue's name a leading wildcard also matches a level that
+        // starts with $.
         String prefix = "$queue/" + queue.name() + "/";
         return new FilterLevels(prefix + String.join("/", allowed)).covers(new FilterLevels(prefix + subscription));
     }
 
-    /** The queue's first levels, with the rule's literal levels in place of wildcards. */
+    /**
+     * An example of a group that the rule is meant for: the first levels of the queue's filter, with the rule's levels
+     * or a placeholder in place of wildcards.
+     */
     private static String groupOf(List<String> rule, MessageQueueSettings queue) {
         List<String> stored = levelsOf(queue.topicFilter().value());
         int length = stored.contains("#") ? queue.groupLevels() : Math.min(queue.groupLevels(), stored.size());

@@ -70,7 +70,10 @@ final class IneffectiveAcl {
         }
     }
 
-    /** A deny rule for plain topics also denies the groups that hold them. */
+    /**
+     * Adds the {@code $queue/<name>/…} form of each topic to a deny rule, because a deny rule for plain topics also
+     * denies the queue groups that hold them.
+     */
     private static Rule withQueueForms(Rule rule, List<MessageQueueSettings> grouped) {
         if (rule.allow() || rule.publish()) {
             return rule;
@@ -121,7 +124,7 @@ final class IneffectiveAcl {
             findings.warn(key + " uses ${username}, which anonymous clients lack; add listener.users");
         }
         warnOfQueueTopics(rules, rule, key, findings);
-        // The binder has warned of the variable of a rule that selects nobody.
+        // Skip a rule that selects nobody. Its variable has no value, and reading the configuration has warned of that.
         if (!rule.selectsNobody()) {
             unmatchable(listener, rule)
                     .ifPresentOrElse(
@@ -148,7 +151,7 @@ final class IneffectiveAcl {
                             + " name alone; remove CN= and the other parts of the subject");
         }
         if (listener.passwordFile() != null) {
-            // Any name can be added to it at any time.
+            // Do not check the user name, because any name can be added to the password file at any time.
             return Optional.empty();
         }
         if (username != null && !isAccount && !ClientPlaceholders.occurIn(username)) {
@@ -195,7 +198,10 @@ final class IneffectiveAcl {
         }
     }
 
-    /** Such a rule only spells out the default, so the earlier rules are meant as its exceptions. */
+    /**
+     * Whether this deny rule denies everything, and no allow rule follows. Such a rule only spells out the default, so
+     * the earlier allow rules are meant as its exceptions.
+     */
     private static boolean isFinalCatchAll(List<Rule> rules, int index) {
         Rule deny = rules.get(index);
         return deny.username() == null
@@ -205,7 +211,10 @@ final class IneffectiveAcl {
                         .noneMatch(later -> later.allow() && later.publish() == deny.publish());
     }
 
-    /** Consumers subscribe to a queue's topic, so a rule for publishing was probably meant for both. */
+    /**
+     * Warns of a rule that allows publishing to a queue's {@code $queue/…} topic, which no rule lets consumers
+     * subscribe to. Its author probably expected it to allow both.
+     */
     private static void warnOfQueueTopics(List<Rule> rules, Rule rule, String key, ValidationReport findings) {
         boolean lacksCounterpart = PublishAccess.topics(rule)
                 .filter(topic -> QUEUES.stream().anyMatch(topic::overlaps))
@@ -219,7 +228,10 @@ final class IneffectiveAcl {
         }
     }
 
-    /** A deny rule that stops nothing in its own direction was probably meant for the other one. */
+    /**
+     * Warns of a rule that denies only subscribing although only publishing is allowed for its topics, or the reverse.
+     * It stops nothing, and was probably meant for the other action.
+     */
     private static void warnOfDirection(List<Rule> rules, int index, String key, ValidationReport findings) {
         Rule deny = rules.get(index);
         if (deny.allow()) {

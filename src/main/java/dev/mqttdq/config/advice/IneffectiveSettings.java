@@ -18,8 +18,8 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Warns of settings that have no effect without another. A rule names a whole group if it can, so that a new member
- * inherits it.
+ * Warns of settings that have no effect without another. A rule matches a whole group of keys where it can, so that it
+ * also covers a setting that is added to the group later.
  */
 final class IneffectiveSettings {
 
@@ -138,7 +138,7 @@ final class IneffectiveSettings {
             String path = "bridges." + bridge.name() + ".";
             check.apply(OF_BRIDGE, BRIDGE, bridge, path);
             check.apply(amongOthers(configuration), BRIDGE, bridge, path);
-            // This setting is resolved against the data directory, so it never equals its default.
+            // Check base_dir separately. It is resolved against the data directory, so it never equals its default.
             if (configuration.engine().isKafka() && !bridge.queue().baseDir().endsWith(DEFAULT_BASE_DIR)) {
                 findings.warn(path + "queue.base_dir has no effect without engine.type = disk");
             }
@@ -174,7 +174,10 @@ final class IneffectiveSettings {
                 new Rule<>("queue\\.seg_bytes", any -> !all.engine().isKafka(), "engine.type = disk"));
     }
 
-    /** None for an exact client ID, which has both roles, and for a broker that has no bridge yet. */
+    /**
+     * The rules for settings that apply only if something subscribes at this broker, or publishes to it. There are none
+     * for a broker with a fixed {@code clientid}, whose one connection does both, or for one that has no bridge yet.
+     */
     private static List<Rule<BrokerSettings>> ofRole(Configuration configuration, BrokerSettings broker) {
         List<BridgeSettings> sending = bridges(configuration, BridgeSettings::remote, broker);
         List<BridgeSettings> receiving = bridges(configuration, BridgeSettings::source, broker);
@@ -234,7 +237,10 @@ final class IneffectiveSettings {
                 .toList();
     }
 
-    /** The derived defaults of a bridge follow its remote, so writing even the usual value is a choice. */
+    /**
+     * Whether the user has chosen this value. A bridge setting whose default follows the remote counts as chosen
+     * whenever it is written, even with the usual value.
+     */
     private boolean isChosen(Setting setting, Object record, String path) {
         if (implied.contains(path + setting.key())) {
             return false;

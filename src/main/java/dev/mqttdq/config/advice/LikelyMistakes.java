@@ -57,7 +57,10 @@ public final class LikelyMistakes {
         GroupMistakes.warn(configuration, findings);
     }
 
-    /** A URL counts as a written {@code ssl.enable}. */
+    /**
+     * Requires an explicit {@code ssl.enable} if other settings suggest TLS. A URL in {@code server} counts as
+     * explicit, because its scheme decides.
+     */
     private static void checkTls(Configuration configuration, BrokerSettings broker, ValidationReport findings) {
         String key = broker.key() + ".ssl.enable";
         if (!configuration.implied().contains(key)) {
@@ -90,7 +93,10 @@ public final class LikelyMistakes {
                 .toList();
     }
 
-    /** The same apart from its filter, which a declared queue shares with the bridges. */
+    /**
+     * The warnings about a queue's settings other than its filter. The caller checks that separately, as it does for
+     * bridges.
+     */
     private static List<String> ofSettings(MessageQueueSettings queue, MessageQueuesSettings configured) {
         ValidationReport findings = new ValidationReport();
         configured.warnings(queue).forEach(findings::warn);
@@ -103,7 +109,7 @@ public final class LikelyMistakes {
         return findings.notices().stream().map(Notice::text).toList();
     }
 
-    /** The same for the queues that a subscription creates. Each starts with a key of the queue options. */
+    /** The warnings about the template for auto-created queues. Each starts with a key of the queue options. */
     public static List<String> ofTemplate(
             MessageQueuesSettings.AutoCreate autoCreate, MessageQueuesSettings configured) {
         MessageQueueSettings template = autoCreate.settings("", new TopicFilter("#"));
@@ -138,7 +144,10 @@ public final class LikelyMistakes {
         }
     }
 
-    /** Before MQTT 5, a broker acknowledges a message that it has denied. Only a receipt reveals that. */
+    /**
+     * Warns of a version before MQTT 5, in which a broker acknowledges a message that it has denied. A bridge with
+     * batch receipts gets no warning, because a missing receipt reveals the loss.
+     */
     private static void warnOfOldProtocol(
             Configuration configuration, BridgeSettings bridge, ValidationReport findings) {
         Profile profile = bridge.remote().profile();

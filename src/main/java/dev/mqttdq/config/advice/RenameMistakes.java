@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Finds a {@code renamed_from} that an edit adds, and that names nothing. A single file cannot show this, because the
- * setting may stay after the rename.
+ * Finds a {@code renamed_from} that an edit adds, and that names no former bridge or queue. That needs the previous
+ * configuration too, because the setting may stay in the file long after a valid rename.
  */
 public final class RenameMistakes {
 
     private RenameMistakes() {}
 
     /**
-     * @param isOrphan whether a removed bridge has left a queue of this name; null if that is unknown. A name is then
-     *     suspect only if the edit also removes a bridge.
+     * @param isOrphan whether a removed bridge has left a queue of this name. If it is null, because that is unknown, a
+     *     name is reported only if the edit also removes a bridge.
      */
     public static List<Notice> between(
             Configuration before, Configuration after, @Nullable Predicate<String> isOrphan) {

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RuleClient {
 
-    /** Noncharacters, so that a variable has the length 1 and differs from all text. */
+    /**
+     * The two variables. They are Unicode noncharacters, so that each has the length 1 and differs from all real text.
+     */
     private static final String USERNAME = "\uFDD0";
 
     private static final String CLIENT_ID = "\uFDD1";
@@ -56,7 +58,10 @@ final class RuleClient {
                 one.substring(prefix, one.length() - suffix), other.substring(prefix, other.length() - suffix));
     }
 
-    /** The texts differ in their first and in their last character. A variable is never empty. */
+    /**
+     * Unifies what remains of two texts after their common prefix and suffix are removed. A variable cannot stand for
+     * an empty text.
+     */
     private boolean unifyRest(String one, String other) {
         if (one.isEmpty() || other.isEmpty()) {
             return one.equals(other);

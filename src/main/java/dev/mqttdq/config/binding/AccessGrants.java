@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an empty or removed environment variable from granting access to the listener. For one reading of a
- * configuration.
+ * Keeps an empty or removed environment variable from granting access to the listener. Each loading of a configuration
+ * uses a new instance.
  */
 final class AccessGrants {
 
@@ -29,7 +29,11 @@ final class AccessGrants {
         return setting.component().getDeclaringRecord() == Rule.class;
     }
 
-    /** @param values the section's earlier settings, by key */
+    /**
+     * Remembers the key if it belongs to an allow rule. Call it before each setting is read.
+     *
+     * @param values the section's earlier settings, by key
+     */
     void beforeReading(Setting setting, String key, Map<String, Object> values) {
         if (isOfRule(setting) && Boolean.TRUE.equals(values.get("allow"))) {
             allowRuleKeys.add(key);
@@ -41,7 +45,10 @@ final class AccessGrants {
         return key.startsWith(Listener.KEY + ".users") || allowRuleKeys.contains(key);
     }
 
-    /** An empty selector matches every client. A variable without a value must not widen an allow rule like that. */
+    /**
+     * Returns the value to use for a setting of an ACL rule. An empty user name or client ID matches every client, so
+     * an allow rule whose variable has no value gets one that matches nobody instead.
+     */
     @Nullable
     Object narrowed(Setting setting, String key, @Nullable Object value) {
         if (!isOfRule(setting) || !variables.containsKey(key)) {

@@ -8,7 +8,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Resolves the names by which bridges refer to brokers. For one reading of a configuration. */
+/** Resolves the names by which bridges refer to brokers. Each loading of a configuration uses a new instance. */
 public final class BrokerReferences {
 
     private static final String REMOTES = "remotes";
@@ -31,7 +31,10 @@ public final class BrokerReferences {
         this.variables = variables;
     }
 
-    /** Replaces a broker's URL with the settings that it stands for. The top level holds the local broker. */
+    /**
+     * Replaces a broker's URL with the settings that it stands for. An empty path means the top level, where the local
+     * broker's keys start with {@code local.}.
+     */
     void expandUrl(Map<String, Object> written, String path, Function<String, @Nullable String> environment) {
         Spellings.expandUrl(written, path.isEmpty() ? "local." : "", path, environment, findings);
     }
@@ -41,7 +44,8 @@ public final class BrokerReferences {
     }
 
     /**
-     * Registers the brokers once the remotes are read. The local broker precedes them.
+     * Registers all brokers as soon as the section {@code remotes} has been read. The local broker is read before that
+     * section, so it is known by then.
      *
      * @param values the section's settings so far, by key
      */
@@ -52,7 +56,10 @@ public final class BrokerReferences {
         }
     }
 
-    /** The broker with this name. An unknown name is refused, and gets a placeholder. */
+    /**
+     * The broker with this name. An unknown name is reported as a problem, and yields a placeholder so that validation
+     * can continue.
+     */
     Object resolve(Object name, String key, String bridge) {
         Object broker = brokers.get(name);
         if (broker == null && name.equals(BrokerSettings.LISTENER)) {

@@ -29,15 +29,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The default values that depend on other settings or on the site. The records' annotations hold the constant ones.
- * Settings are read in the order of their declaration, so a default can use earlier values. For one reading of a
- * configuration.
+ * Settings are read in the order of their declaration, so a default can use earlier values. Each loading of a
+ * configuration uses a new instance.
  */
 final class DerivedDefaults {
 
     /** How the instances of a site share their work. */
     private enum Deployment {
         ALONE,
-        /** Sessions move between the instances. */
+        /**
+         * The instances share a Kafka cluster, and a broker session moves with its bridge or queue from one to another.
+         */
         KAFKA,
         /** The instances use shared subscriptions. */
         CLUSTER
@@ -50,13 +52,17 @@ final class DerivedDefaults {
         DEVICES
     }
 
-    /** @param value the default as it would be written; null selects the annotated one */
+    /**
+     * The rule for the default of one setting.
+     *
+     * @param value computes the default as it would be written in a file; a null result selects the annotated default
+     */
     private record Row(Condition condition, Function<Section, @Nullable String> value) {}
 
     /**
      * The section in which a setting is not set.
      *
-     * @param key that of the setting. The local broker's keys start with "local.".
+     * @param key the key of that setting. The local broker's keys start with "local.".
      * @param written what the section sets
      * @param values the section's earlier settings, by key
      */
@@ -90,7 +96,7 @@ final class DerivedDefaults {
         }
     }
 
-    /** By record and component. */
+    /** The rules, by settings record and by the name of its component. */
     private static final Map<Class<?>, Map<String, Row>> TABLE = Map.of(
             BridgeSettings.class,
             Map.ofEntries(
@@ -108,7 +114,8 @@ final class DerivedDefaults {
                     always("chosenProfile", DerivedDefaults::profile),
                     always("clientidPrefix", DerivedDefaults::brokerPrefix),
                     always("sessionExpiry", DerivedDefaults::sessionExpiry),
-                    // At a remote, the subscription to $SYS would use the link.
+                    // Watch the drop counter only at the local broker. At a remote, the subscription to $SYS would use
+                    // up bandwidth.
                     always("watchDrops", broker -> broker.isOfLocalBroker() ? "true" : null)),
             ProfileOverrides.class,
             Map.ofEntries(
@@ -134,7 +141,7 @@ final class DerivedDefaults {
     /** The keys whose values were derived. */
     private final Set<String> implied = new HashSet<>();
 
-    /** The queues that are regular only by default. */
+    /** The queues that are regular queues, and not last-value queues, only because their type is not set. */
     private final Set<String> untyped = new HashSet<>();
 
     /** Whether the local broker reports the publisher of a message, which is then the default key expression. */
@@ -157,7 +164,10 @@ final class DerivedDefaults {
         return Map.entry(component, new Row(Condition.ALWAYS, value));
     }
 
-    /** A rule asks whether it is written, so the API must not show its default for a client to write back. */
+    /**
+     * A rule that keeps the annotated default, but marks the setting as derived, so that the API omits it while it is
+     * unset. Other code asks whether this setting is written, so a client must not write its default back.
+     */
     private static Map.Entry<String, Row> onlyIfWritten(String component) {
         return always(component, section -> null);
     }
@@ -180,13 +190,16 @@ final class DerivedDefaults {
         return prefix + bridge.values.get("name") + "-";
     }
 
-    /** A persistent session and shared connections fix the number of connections. */
+    /** Connections are opened on demand, unless a persistent session or shared connections fix their number. */
     private static String connectOnDemand(Section bridge) {
         boolean persistent = bridge.values.get("remote_session") == BridgeSettings.RemoteSession.PERSISTENT;
         return Boolean.toString(bridge.remote().connections() == 0 && !persistent);
     }
 
-    /** Newer IoT Hubs have MQTT 5 and custom topics, which that profile would rule out. */
+    /**
+     * Derives the profile from the host name. Azure IoT Hub's is never chosen that way, because newer hubs have MQTT 5
+     * and custom topics, which that profile would rule out.
+     */
     private static @Nullable String profile(Section broker) {
         return Profile.of(broker.host())
                 .filter(profile -> profile != Profile.AZURE_IOT_HUB)
@@ -199,7 +212,10 @@ final class DerivedDefaults {
         return isLimited ? Integer.toString(limit) : null;
     }
 
-    /** One connection can use up the rate of an Event Grid namespace with one throughput unit. */
+    /**
+     * A bridge to Azure Event Grid gets one connection, because that alone can use up the rate of a namespace with one
+     * throughput unit.
+     */
     private static @Nullable String poolSize(Section bridge) {
         return bridge.remote().profile() == Profile.AZURE_EVENT_GRID
                 ? "1"
@@ -207,8 +223,9 @@ final class DerivedDefaults {
     }
 
     /**
-     * Commands to different topics must keep their order, so a bridge to the local broker has one partition. Batches
-     * come from many sites, and need no common order.
+     * Gives a bridge to the local broker one partition and one connection, because it usually carries commands, which
+     * must keep their order across topics. That does not apply to a bridge that unpacks batches, which come from many
+     * sites and need no common order, or if the other pool size is set to more than 1.
      *
      * @param counterpart the other of the two pool sizes
      */
@@ -221,7 +238,10 @@ final class DerivedDefaults {
         return bridge.written.getOrDefault(counterpart, 1).toString().equals("1") ? "1" : null;
     }
 
-    /** The data directory records the local broker's prefix, so that no later change moves a session. */
+    /**
+     * The default client ID prefix for subscribing at a broker. That of the local broker is recorded in the data
+     * directory and reused, so that a later change cannot alter the client IDs and abandon their sessions.
+     */
     private static String brokerPrefix(Section broker) {
         String prefix = broker.deployment == Deployment.ALONE ? broker.sitePrefix() : BrokerSettings.COMMON_PREFIX;
         return broker.isOfLocalBroker() ? broker.site.recordedPrefix().apply(prefix) : prefix;
@@ -232,9 +252,13 @@ final class DerivedDefaults {
                 .toSeconds());
     }
 
-    /** Nobody has asked for their deletion, unless a retention or a limit is written. An old value is only outdated. */
+    /**
+     * The default of {@code dead_letter_limits}. Messages that outlive the default retention become dead letters,
+     * because nobody has asked for their deletion. They are dropped instead if a retention or a limit is written, and
+     * in a last-value or outcome queue, where an old message is merely outdated.
+     */
     private static String keepsOutlivedMessages(Section queue) {
-        // An auto-create template shares its section with the other options.
+        // The keys of an auto-create template have a prefix, because it shares its section with the other options.
         String prefix = queue.key.replace("dead_letter_limits", "");
         boolean isLastValue = Stream.of("is_lastvalue", "lastValue")
                 .anyMatch(key -> Boolean.TRUE.equals(queue.values.get(prefix + key)));
@@ -267,12 +291,15 @@ final class DerivedDefaults {
         return row != null && row.condition == Condition.ALWAYS;
     }
 
-    /** Continues from a configuration that has been read, for a queue that is created in addition. */
+    /**
+     * Takes over what the defaults need from a loaded configuration, in order to read a queue that is created at
+     * runtime.
+     */
     void inherit(MessageQueuesSettings configured) {
         brokerReportsPublisher = configured.fromProperty() != null;
     }
 
-    /** Call it before a section is read, for the defaults that depend on later settings. */
+    /** Looks at the later settings on which some defaults depend. Call it before a section is read. */
     void lookAhead(Map<String, Object> written) {
         brokerReportsPublisher |=
                 !written.getOrDefault("queues.from_property", "").equals("");
@@ -341,7 +368,10 @@ final class DerivedDefaults {
         return setting.byDefault().replace("<name>", item);
     }
 
-    /** Adds the components that record what was derived, for the whole configuration or its queues section. */
+    /**
+     * Adds the record components {@code implied} and {@code untyped}, which say which values were derived, to the
+     * values of the whole configuration or of its queues section.
+     */
     void addComponents(Map<String, Object> values) {
         values.put("implied", Set.copyOf(implied));
         for (String section : List.of("", "queues.")) {
@@ -354,7 +384,10 @@ final class DerivedDefaults {
         return path.endsWith("declare") ? withOutcomeQueueDefaults(items, path) : items;
     }
 
-    /** An outcome queue without a filter holds records of any topic, and subscribes nowhere. Old ones are dropped. */
+    /**
+     * Completes the declared queues that another queue names as its {@code outcome_queue}. One without a filter accepts
+     * records of any topic and has no source. By default, each drops its old records instead of dead-lettering them.
+     */
     private Map<String, Object> withOutcomeQueueDefaults(Map<String, Object> declared, String path) {
         Map<String, Object> queues = new LinkedHashMap<>(declared);
         for (Object queue : declared.values()) {
@@ -377,9 +410,9 @@ final class DerivedDefaults {
     }
 
     /**
-     * Whether a subscription auto-creates a queue of this type: as set explicitly, else if any of the type's settings
-     * is present, else if it is the default type. The name and filter, which come from the subscription, get
-     * placeholders.
+     * Whether a subscription auto-creates a queue of this type, regular or last-value. An explicit true or false
+     * decides. Otherwise the type is on if any of its settings is present, or if it is the default type. It also adds
+     * placeholders for the name and filter, which later come from the subscription.
      */
     Object option(Setting setting, Map<String, Object> tree, Map<String, Object> values) {
         String group = setting.key() + ".";

@@ -30,13 +30,22 @@ public final class EffectiveConfiguration {
     private final Path dataDir;
     private final Map<String, String> variables;
 
-    /** Shown in place of this site's values, so that a configuration that is written back still serves every site. */
+    /**
+     * The values as they were written, with <code>${node}</code> or <code>${site_id}</code>, by key. They are shown in
+     * place of this site's values, so that a configuration that is written back still serves every site.
+     */
     private final Map<String, Object> templates;
 
-    /** The keys to omit, because written back, their values would stop following other settings. Null omits none. */
+    /**
+     * The keys whose defaults were derived from other settings. They are omitted, because once written back, their
+     * values would stop following those settings. Null omits none.
+     */
     private final @Nullable Set<String> implied;
 
-    /** False for the REST API of queues, which has EMQX's milliseconds. A configuration needs the units. */
+    /**
+     * Whether settings that require a unit are shown with one. It is false for the REST API of queues, which uses plain
+     * milliseconds as EMQX does.
+     */
     private boolean showsUnits = true;
 
     private EffectiveConfiguration(Path dataDir, Map<String, String> variables) {
@@ -153,7 +162,10 @@ public final class EffectiveConfiguration {
         return tree;
     }
 
-    /** A duration is shown in milliseconds, whatever unit its default has. */
+    /**
+     * Whether the value is the default. Durations are compared as values, because they are shown in milliseconds
+     * whatever unit their default has.
+     */
     private static boolean isDefault(Setting setting, Object value, Object written) {
         if (value instanceof Duration && !setting.byDefault().isEmpty()) {
             return value.equals(Objects.requireNonNull(setting.type()).parse(setting.byDefault()));
@@ -190,7 +202,7 @@ public final class EffectiveConfiguration {
         if (value instanceof Path path && path.endsWith(Secret.MASK) && !variables.containsKey(key)) {
             return Secret.MASK;
         }
-        // A relative path stays valid when the data directory moves.
+        // Show a path inside the data directory as relative, so that it stays valid when that directory moves.
         boolean isInside = value instanceof Path path && path.startsWith(dataDir) && !path.equals(dataDir);
         String variable = variables.get(key);
         if (variable != null) {

@@ -3,10 +3,13 @@ package dev.mqttdq.config.binding;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Words the findings of a reading. A hint never decides whether a setting is accepted, or what it means. */
+/**
+ * Supplies the wording of the errors and warnings that arise while a configuration is read. A hint never decides
+ * whether a setting is accepted, or what it means.
+ */
 public interface Hints {
 
-    /** For a reading whose findings nobody sees. */
+    /** Plain wording without hints, for a caller that discards the errors and warnings. */
     Hints NONE = new Hints() {};
 
     /** The error for a name that is no key of these settings. It never quotes the value. */

@@ -3,10 +3,13 @@ package dev.mqttdq.config.binding;
 import java.util.Map;
 import java.util.Objects;
 
-/** Warns of a written value that a record's constructor has replaced, so that no later rule sees it. */
+/**
+ * Warns of a written value that a record's constructor has replaced. The later validation rules cannot do that, because
+ * they see only the record.
+ */
 final class OverriddenSettings {
 
-    /** By the last part of the key. */
+    /** The condition under which each such setting has no effect, by the last part of its key. */
     private static final Map<String, String> CAUSES = Map.of(
             "pool_size", "with batch.topic or the profile azure-iot-hub, which use one connection",
             "connections", "with clientid, which uses one connection",

@@ -5,7 +5,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.format.annotation.DurationFormat.Unit;
 
-/** A setting that deletes messages needs a unit, because a wrong guess at it would delete too many. */
+/**
+ * Requires a unit for the settings that delete messages, such as {@code max_age}. If the user assumed another unit for
+ * a bare number than the service does, too many messages could be deleted.
+ */
 public final class RequiredUnits {
 
     /** The settings by which messages are deleted. */
@@ -20,13 +23,13 @@ public final class RequiredUnits {
                 && DELETING.matcher(setting.key()).matches();
     }
 
-    /** The requirement that such a value does not meet. */
+    /** The error text for a value that lacks its unit, as a phrase that follows the key. */
     static String unitRequirement(Setting setting) {
         String examples = setting.component().getType() == Duration.class ? "30s, 12h or 7d" : "500KB, 64MB or 2GB";
         return "must have a unit, as in " + examples + ", because it deletes messages";
     }
 
-    /** Such a value with its unit. */
+    /** Formats a size or a duration with a unit. */
     static String withUnit(Object value) {
         if (!(value instanceof Duration duration)) {
             return value + "B";

@@ -67,7 +67,7 @@ public record SettingType(
     /** The keyword for no limit. */
     public static final String INFINITY = "infinity";
 
-    /** This duration exceeds any real wait, and is short enough for arithmetic without overflow. */
+    /** The longest accepted duration. It exceeds any real wait, and is short enough for arithmetic without overflow. */
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     public static final SettingType BOOLEAN = new SettingType(Kind.BOOLEAN, "must be true or false", SettingType::flag)
@@ -310,12 +310,15 @@ public record SettingType(
         return new SettingType(Kind.INTEGER, allowed, min, max, List.of(), parse, number -> number);
     }
 
-    /** The lower limit keeps the interval between two messages below three hours. */
+    /**
+     * The type of a rate in messages per second. Its lower limit keeps the interval between two messages below three
+     * hours.
+     */
     private static SettingType rate() {
         String allowed = "must be 0, or a number of at least 0.0001 with a decimal point, such as 0.5 or 100";
         Function<Object, Object> parse = raw -> {
             String text = raw.toString();
-            // The exponent is how Java prints a small number from a file.
+            // Accept an exponent, because Java prints a small number that was parsed from a file that way.
             double rate = text.matches("(\\d{1,10}|\\d{0,10}\\.\\d{1,20})(E-?\\d)?") ? Double.parseDouble(text) : -1;
             return rate == 0 || (rate >= 0.0001 && rate <= Integer.MAX_VALUE) ? (Object) rate : refuse(allowed);
         };
@@ -329,7 +332,10 @@ public record SettingType(
         return rate % 1 == 0 ? (Object) rate.intValue() : rate;
     }
 
-    /** A duration as a whole number of the setting's unit, or a value below every minimum. */
+    /**
+     * Converts a duration such as {@code 2m} to a whole number of the setting's unit. If that is impossible, it returns
+     * {@code Long.MIN_VALUE}, which fails every range check.
+     */
     private static long inUnits(String text, Object unit) {
         if (!(unit instanceof Duration step) || text.isBlank()) {
             return Long.MIN_VALUE;
@@ -448,7 +454,10 @@ public record SettingType(
         return new SettingType(Kind.TEXT, allowed, raw -> parser.apply(textIn(raw)));
     }
 
-    /** Rejects numbers: YAML and HOCON parse 007 or 1e3 into something other than what was written. */
+    /**
+     * Requires a string. A number is rejected, because YAML and HOCON parse 007 or 1e3 into something other than what
+     * was written.
+     */
     private static String textIn(Object raw) {
         if (raw instanceof String text) {
             return text;
@@ -478,7 +487,8 @@ public record SettingType(
 
     private static Object path(String text) {
         try {
-            // A pasted key is discarded here, because every error about a file would quote it.
+            // Replace a private key that was pasted instead of a path with the mask, because every error about the file
+            // would quote it.
             return text.isEmpty() ? refuse("must not be empty") : Path.of(SecretText.isKey(text) ? Secret.MASK : text);
         } catch (InvalidPathException e) {
             return refuse("must be a valid path");
@@ -504,7 +514,7 @@ public record SettingType(
         }
     }
 
-    /** Does not split at commas, which are valid in a topic. */
+    /** Parses one topic filter or a list of them. A string is not split at commas, which are valid in a topic. */
     private static Object filters(Object raw) {
         if (!(raw instanceof List<?> several)) {
             return TopicFilters.of(textIn(raw));

@@ -108,7 +108,10 @@ public final class Settings<R> {
         return keys.getOrDefault(NearestName.uniform(name), name);
     }
 
-    /** The listener serves bridges too, so its block is also accepted at the top level. */
+    /**
+     * Turns a key that starts with {@code listener} into the canonical {@code queues.listener}. The short form is
+     * accepted because the listener serves bridges too.
+     */
     public String withoutShortcut(String name) {
         return type == Configuration.class && section(name).equals(BrokerSettings.LISTENER) ? "queues." + name : name;
     }

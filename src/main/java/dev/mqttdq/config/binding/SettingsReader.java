@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Binds a {@link SettingsTree} to records. Collects every problem and continues with a placeholder value. For a single
- * use.
+ * Binds a {@link SettingsTree} to records. Collects every problem and continues with a placeholder value. Each loading
+ * of a configuration uses a new instance.
  *
  * <p>A value that is exactly <code>${EMQXDQ_NAME}</code> is replaced by that environment variable, byte for byte. An
  * empty variable counts as set. The substituted keys are recorded, because any variable may hold a secret. Other values
  * may contain {@link SiteValues}.
  *
- * <p>It knows no particular setting. {@link DerivedDefaults}, {@link BrokerReferences}, {@link AccessGrants} and
- * {@link OverriddenSettings} hold the rules that do.
+ * <p>This class has no rules for particular settings. {@link DerivedDefaults}, {@link BrokerReferences},
+ * {@link AccessGrants} and {@link OverriddenSettings} hold those.
  */
 public final class SettingsReader {
 
@@ -43,7 +43,10 @@ public final class SettingsReader {
     private final Map<String, Object> templates = new HashMap<>();
     private final SiteValues site;
 
-    /** False for the REST API of queues, which takes EMQX's milliseconds, and for what it has stored. */
+    /**
+     * Whether settings that delete messages need a unit. It is false for queues from the REST API, which accepts plain
+     * milliseconds as EMQX does, and for the stored definitions of such queues.
+     */
     private boolean requiresUnits = true;
 
     private final DerivedDefaults defaults;
@@ -52,7 +55,8 @@ public final class SettingsReader {
 
     /**
      * @param environment the environment variables, by name
-     * @param environmentOfGrants the same for the listener's users and allow rules, which must keep no removed value
+     * @param environmentOfGrants the same for the listener's users and allow rules. Unlike {@code environment}, it must
+     *     not remember the value of a variable that was removed.
      * @param clustered true if instances share their subscriptions, whatever the cluster settings say
      */
     public SettingsReader(
@@ -198,7 +202,8 @@ public final class SettingsReader {
         } catch (IllegalArgumentException e) {
             boolean isSecret = type.kind() == SettingType.Kind.SECRET;
             Object shown = isSecret ? null : variables.getOrDefault(key, String.valueOf(raw));
-            // The reference to a variable that is not set is no valid value, but the target machine may set it.
+            // A reference to an unset variable is not a valid value. A check for another machine skips that error,
+            // because that machine may set the variable.
             boolean isUnset = variables.containsKey(key) && Objects.equals(value, raw);
             if (!isUnset || mayCheckVariable(key)) {
                 findings.refuse(
@@ -232,7 +237,10 @@ public final class SettingsReader {
         }
     }
 
-    /** A variable is used verbatim, and an implied value derives from one that was already read. */
+    /**
+     * Replaces the site placeholders in a value. It skips a value from a variable, which is used verbatim, and a
+     * derived default, which comes from values that were already replaced.
+     */
     private Object withSiteValues(Setting setting, Object written, String key) {
         if (variables.containsKey(key) || defaults.isImplied(key)) {
             return written;

@@ -23,11 +23,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of one source, by key, with a nested map for each named item: <code>{"local.server": …, "bridges":
  * {"to-cloud": {"queue.sync": …}}}</code>. Normalizes any tree to that form and reports unknown keys. The names of
- * bridges and other items stay unchanged. For a single use.
+ * bridges and other items stay unchanged. An instance handles one tree.
  */
 public final class SettingsTree {
 
-    /** The parser has made a part of a password into a key, which no message may show. */
+    /**
+     * Matches a key that continues after {@code password} or {@code secret}. The parser has then made part of an
+     * unquoted password into a key, which no message may show.
+     */
     private static final java.util.regex.Pattern KEY_WITH_SECRET =
             java.util.regex.Pattern.compile("(?is)((?:[\\w.-]*\\.)??(?:password|secret))(?!\\.file$)[^\\w-].*");
 
@@ -38,7 +41,9 @@ public final class SettingsTree {
     /** The keys that lead to the current value, as they are written. */
     private final Deque<String> position = new ArrayDeque<>();
 
-    /** The position that first set each setting. */
+    /**
+     * The keys, as they are written, at which each setting was first set. An error about a repeated setting names them.
+     */
     private final Map<String, List<String>> firstPositions = new HashMap<>();
 
     private SettingsTree(Map<?, ?> root, ValidationReport findings, Hints hints) {
@@ -288,7 +293,10 @@ public final class SettingsTree {
         }
     }
 
-    /** An unquoted dot nests an item in another. Returns whether this one holds only such items, and refuses them. */
+    /**
+     * Refuses names with an unquoted dot, such as the bridge {@code a.b}, which the parser reads as an item {@code b}
+     * nested in {@code a}. Returns whether this item consists only of such nested items.
+     */
     private boolean refuseDottedNames(Setting setting, String name, @Nullable Object item, String path) {
         List<String> dottedNames = nestedItems(Objects.requireNonNull(setting.below()), name, map(item));
         for (String dottedName : dottedNames) {

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces {@link SitePlaceholders} in topics, prefixes, client IDs, user names and {@code site}. Those are recognized
- * by their key, so that a new setting inherits the rule.
+ * Replaces {@link SitePlaceholders} in topics, prefixes, client IDs, user names and {@code site}. Those settings are
+ * recognized by their key, so that a new setting inherits the rule.
  *
  * @param siteId called only if a value needs it
  * @param recordedPrefix returns the default client ID prefix at the local broker; it records the argument if there is
@@ -84,7 +84,7 @@ public record SiteValues(String node, Supplier<String> siteId, UnaryOperator<Str
         if (!(written instanceof String text)) {
             return written;
         }
-        // The node name comes last, because it is not scanned for placeholders.
+        // Replace the node name last, so that the name itself is not scanned for placeholders.
         return (text.contains(SitePlaceholders.SITE_ID) ? text.replace(SitePlaceholders.SITE_ID, siteId.get()) : text)
                 .replace(SitePlaceholders.NODE, node);
     }

@@ -100,7 +100,8 @@ public final class Spellings {
                         retain(item, SettingsTree.map(SettingsTree.map(before).get(name)), SettingsTree.map(values)));
                 result.put(key, items);
             } else if (setting.hasDerivedDefault()) {
-                // Its annotated default may not apply, so writing or omitting that value is a change.
+                // A derived default may differ from the annotated one, so adding or removing this setting always counts
+                // as a change.
                 result.computeIfPresent(
                         key, (same, value) -> before != null && meanTheSame(setting, before, value) ? before : value);
             } else if (before != null
@@ -114,7 +115,11 @@ public final class Spellings {
         return result;
     }
 
-    /** The default key expression depends on other settings, and any field of {@code auto_create} switches it on. */
+    /**
+     * Whether a value only repeats the default, and so need not be written. That is never assumed for the key
+     * expression, whose default depends on other settings, or below {@code queues}, where any field of
+     * {@code auto_create} switches that feature on.
+     */
     private static boolean isRedundant(Setting setting, @Nullable Object value) {
         return value != null
                 && setting.form() == Setting.Form.VALUE
@@ -125,7 +130,8 @@ public final class Spellings {
     private static boolean meanTheSame(Setting setting, Object one, Object other) {
         Function<Object, Object> parser = Objects.requireNonNull(setting.type()).parser();
         try {
-            // A unit that was just added is a change.
+            // Replacing a bare number with a string, as when the user adds a unit, counts as a change, so that it is
+            // saved.
             return !(one instanceof Number && other instanceof String text && !text.equals(setting.byDefault()))
                     && parser.apply(one).equals(parser.apply(other));
         } catch (IllegalArgumentException e) {

@@ -26,10 +26,10 @@ public final class ValidationReport {
 
     private static final int LONGEST_VALUE = 120;
 
-    /** A file of another program can have a problem on every line. */
+    /** The most problems that are listed. A file that was written for another program can have one on every line. */
     private static final int MAX_PROBLEMS = 200;
 
-    /** What precedes the last @ of a URL, or of an address when it has a colon. */
+    /** Matches the credentials before the last @ of a URL, or of a plain address if they contain a colon. */
     private static final Pattern CREDENTIALS = Pattern.compile("^(.*://).*@|^()[^@]*:.*@");
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
@@ -72,7 +72,10 @@ public final class ValidationReport {
         return List.copyOf(skipped);
     }
 
-    /** A report for the last good configuration. It has run before, so a new rule must not stop the site. */
+    /**
+     * A report in which a {@link #mistake} is only a warning. It is for the last good configuration, which has run
+     * before, so a validation rule of a newer release must not stop the site.
+     */
     public static ValidationReport toleratingMistakes() {
         return new ValidationReport(true, false);
     }

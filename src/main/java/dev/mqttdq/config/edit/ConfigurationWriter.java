@@ -95,9 +95,15 @@ public final class ConfigurationWriter {
     /** How a text changes the sections other than {@code bridges}, {@code remotes} and {@code local}. */
     public enum Mode {
         REPLACE,
-        /** Keys that a request omits are kept, and so is each of those three sections that it omits as a whole. */
+        /**
+         * Keys that the text omits are kept. Each of the sections {@code bridges}, {@code remotes} and {@code local} is
+         * kept if the text omits it, and otherwise replaced as a whole.
+         */
         MERGE,
-        /** The text is a JSON Merge Patch, which also keeps what it omits of those three sections. */
+        /**
+         * The text is a JSON Merge Patch. Every key that it omits is kept, also inside {@code bridges}, {@code remotes}
+         * and {@code local}.
+         */
         PATCH,
         /** The text is an earlier version of the file, so nothing that it omits is kept. */
         RESTORE
@@ -141,8 +147,9 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * The entity tag: the generation and the fingerprint of the file as last read. The generation alone restarts with
-     * each process, and ignores a rejected edit. Read the tag before the state that it belongs to.
+     * The entity tag: the generation and the fingerprint of the file as last read. The generation alone would not do,
+     * because it restarts with each process and does not change after a rejected edit. A caller must read the tag
+     * before the state, so that the tag is never newer than that state.
      */
     public String tag() {
         return tag(service.versions().lastRead());
@@ -153,7 +160,7 @@ public final class ConfigurationWriter {
      *
      * @param expected the caller's {@link #tag} or generation, for a conditional request
      * @throws InvalidConfigurationException with all problems
-     * @throws ConflictException if that is outdated, or the file has a change that is not active
+     * @throws ConflictException if {@code expected} is outdated, or the file has a change that is not active
      */
     public Change preview(String text, ConfigFormat format, Optional<String> expected, Mode mode) {
         return serialized(() -> {
@@ -173,7 +180,10 @@ public final class ConfigurationWriter {
         return serialized(() -> load(candidate(text, format, Mode.REPLACE).text()));
     }
 
-    /** What sets each setting that the file cannot change, by key. */
+    /**
+     * The settings that the file cannot change, by key, each with the environment variable or property that overrides
+     * it.
+     */
     public Map<String, String> overridden() {
         return loader.overrides(settingsOf(service.versions().activeFile()));
     }
@@ -189,8 +199,8 @@ public final class ConfigurationWriter {
     }
 
     /**
-     * The active and the new value of each key that restoring a version would change. An absent value is false. A
-     * secret that differs has its mask as both values.
+     * The active and the new value of each key that restoring a version would change. An absent value is shown as
+     * {@code false}. A secret that differs has its mask as both values.
      */
     public Map<String, List<Object>> differences(String version) {
         return serialized(() -> {
@@ -275,7 +285,10 @@ public final class ConfigurationWriter {
                 });
     }
 
-    /** Values from the active configuration would undo the edit, and could restore a user that it revokes. */
+    /**
+     * Refuses a partial change while the file has an edit that is not active. The omitted values would be filled in
+     * from the active configuration, which would undo the edit, and could restore a user that it removes.
+     */
     private void protectPendingEdit(Candidate candidate, Optional<String> expected) {
         if (!candidate.complete() && overwritesEdit()) {
             String message = "Saving would overwrite an edit of " + name() + " that is not in effect. "
@@ -321,7 +334,8 @@ public final class ConfigurationWriter {
         ValidationReport findings = new ValidationReport();
         Map<String, Object> given = SettingsTree.of(Settings.OF_FILE, tree, findings, Guesses.HINTS);
         if (mode == Mode.REPLACE) {
-            // Reports unknown keys together with all other problems. A section to merge need not be valid alone.
+            // Load the text, so that unknown keys are reported together with all other problems. That is skipped for a
+            // merge, whose sections need not be valid alone.
             loader.load(tree);
         }
         findings.throwIfAny();
@@ -333,7 +347,7 @@ public final class ConfigurationWriter {
         if (isVerbatim && complete) {
             return new Candidate(text, true, List.of());
         }
-        // JSON has no comments of its own, so it is applied to the file's text.
+        // A JSON request has no comments, so apply it as an edit to the file's text, which keeps those of the file.
         String original = isVerbatim && !text.stripLeading().startsWith("{") ? text : fileText();
         Optional<String> minimal =
                 wasShown ? edited(original, values.withoutUntouched(given, wanted), expected) : Optional.empty();
@@ -347,7 +361,8 @@ public final class ConfigurationWriter {
         Map<String, Object> settings = settingsOf(tree);
         new PresentValues(service.versions().activeFile(), service.current())
                 .checkPasswords(settings, settings, loader.load(tree), loader::resolve);
-        // The first version of a site is empty, and an empty file would count as truncated.
+        // A site's first version is an empty file. Write "bridges {}" instead, because an empty file is rejected as
+        // truncated.
         return new Candidate(tree.isEmpty() ? rendered(Map.of("bridges", Map.of())) : text, true, List.of());
     }
 
@@ -356,7 +371,7 @@ public final class ConfigurationWriter {
         PresentValues.Patched patched = values.patch(patch);
         Map<String, Object> wanted = patched.wanted();
         if (wanted.isEmpty()) {
-            // An empty file would count as truncated.
+            // Write "bridges {}", because an empty file is rejected as truncated.
             wanted.put("bridges", Map.of());
         }
         Configuration expected = loader.load(wanted);
@@ -371,7 +386,10 @@ public final class ConfigurationWriter {
         return ConfigFileFormats.render(name(), SettingsTree.nested(Settings.OF_FILE, settings));
     }
 
-    /** The text with only the necessary edits. Empty unless it means exactly the expected configuration. */
+    /**
+     * Returns the original text with only the necessary edits. Empty if that fails, or if the result does not load as
+     * exactly the expected configuration.
+     */
     private Optional<String> edited(String original, Map<String, Object> wanted, Configuration expected) {
         try {
             Map<String, Object> written = ConfigFileFormats.parse(name(), original);

@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
 /** Changes values in a HOCON text, keeping its comments, order and layout. */
 public final class HoconEditor {
 
-    /** Each edit copies the document. */
+    /** The most edits that are made in place. More would be slow, because each edit copies the document. */
     private static final int MAX_EDITS = 2_000;
 
     private HoconEditor() {}
@@ -65,7 +65,8 @@ public final class HoconEditor {
 
     private static ConfigDocument set(ConfigDocument document, String path, Object value) {
         ConfigDocument edited = document.withValueText(path, render(value));
-        // The library double-spaces a block that it adds to an unindented object, but not one that replaces a value.
+        // The library puts blank lines between the lines of a block that it adds to an unindented object. It does not
+        // when the block replaces a value, so add a null first.
         if (value instanceof Map<?, ?> && blankLines(edited) > blankLines(document)) {
             return document.withValueText(path, "null").withValueText(path, render(value));
         }

@@ -42,7 +42,7 @@ public final class MergePatch {
             } else if (!isKnown || !(value instanceof Map<?, ?> below) || below.isEmpty()) {
                 rest.put(member, value);
             } else if (setting == null || setting.form() == Setting.Form.OPTION) {
-                // A map replaces the true or false of an option.
+                // The patch gives this option settings of its own, which replace a plain true or false in the file.
                 if (setting != null) {
                     values.replace(settings.key(name), "");
                 }

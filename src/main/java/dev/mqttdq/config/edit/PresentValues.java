@@ -68,7 +68,7 @@ final class PresentValues {
             }
         }
         if (mode == ConfigurationWriter.Mode.MERGE) {
-            // An empty section has no settings, but is not omitted.
+            // A section that is present but empty also replaces that of the file, although it contributes no settings.
             submitted.keySet().forEach(key -> replaced.add(Settings.section(key)));
             replaced.retainAll(Set.of("local", "bridges", "remotes"));
         } else {
@@ -85,7 +85,10 @@ final class PresentValues {
      */
     record Patched(Map<String, Object> given, Map<String, Object> wanted) {}
 
-    /** Removing {@code queues} must not remove a top-level {@code listener}, although its keys are stored there. */
+    /**
+     * Rewrites a patch that removes {@code queues}, so that it spares a top-level {@code listener} section. The
+     * settings tree stores that section's keys below {@code queues}.
+     */
     private Map<String, Object> sparingListener(Map<String, Object> patch) {
         Map<String, Object> narrowed = new LinkedHashMap<>(patch);
         if (narrowed.remove("queues", null)) {
@@ -113,12 +116,16 @@ final class PresentValues {
         return key.startsWith(LISTENER) ? LISTENER : Settings.section(key);
     }
 
-    /** The wanted settings, except that those which the client sent back as it got them stay as the file has them. */
+    /**
+     * Returns the wanted settings, except that each one which the client sent back unchanged stays as it is in the
+     * file, or absent from it.
+     */
     Map<String, Object> withoutUntouched(Map<String, Object> given, Map<String, Object> wanted) {
         Map<String, Object> response = EffectiveConfiguration.of(inForce);
         response.put("local", EffectiveConfiguration.local(inForce));
         Map<String, Object> shown = SettingsTree.of(Settings.OF_FILE, response);
-        // Setting one of these has an effect even if its value stays.
+        // A setting with a derived default never counts as unchanged, because writing it stops it from following other
+        // settings.
         shown.keySet().removeAll(inForce.implied());
         return TreeChanges.withoutUntouched(file, shown, given, wanted);
     }
@@ -145,7 +152,8 @@ final class PresentValues {
             } else if (written != null && (isMask || isShownVariable)) {
                 wanted.put(key, written);
             } else if (isMask && SecretText.isMask(shown.get(key))) {
-                // The value comes from outside the file, and stays there.
+                // The secret is set outside the file, such as in an environment variable, so the file gets no entry for
+                // it.
                 wanted.remove(key);
             } else if (isMask) {
                 findings.refuse(here, "must not be " + Secret.MASK + " because there is no current secret to keep");

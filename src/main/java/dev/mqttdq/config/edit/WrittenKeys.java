@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Puts settings back under the keys that a file uses for them: aliases, kebab or camel case, and {@code listener} or
- * {@code queues.listener}. The inverse of {@link SettingsTree#of}. For a single use.
+ * {@code queues.listener}. The inverse of {@link SettingsTree#of}. An instance handles one section.
  */
 public final class WrittenKeys {
 
@@ -57,7 +57,7 @@ public final class WrittenKeys {
         return result;
     }
 
-    /** Null if the key is to be removed. */
+    /** The value to write under this key; null if the key is to be removed. */
     private @Nullable Object value(String name, @Nullable Object written) {
         String key = settings.key(name);
         Setting setting = settings.byKey().get(key);
@@ -73,7 +73,8 @@ public final class WrittenKeys {
             return written;
         }
         if (wanted instanceof Map<?, ?>) {
-            // Items in the place of an empty value.
+            // The file has an empty value where named items are wanted. Remove it, and add the items with the remaining
+            // settings.
             remaining.put(key, wanted);
             return null;
         }

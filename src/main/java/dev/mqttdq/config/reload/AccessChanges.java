@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.slf4j.event.Level;
 
 /**
- * How a new configuration changes access to the listener. An earlier version of the file also brings back the users and
- * passwords that were revoked since.
+ * How a new configuration changes access to the listener. This matters also when an earlier version of the file is
+ * restored, because that brings back the users and passwords that were revoked since.
  *
  * @param usersAdded the users who get an account
  * @param passwordsChanged the users whose password hash is replaced
@@ -68,7 +68,11 @@ public record AccessChanges(
                 added, changed, widened(before, after), notices, permissions.gained(), permissions.lost());
     }
 
-    /** @param requested the users whom a patch removes, whether {@code listener.users} has them or not */
+    /**
+     * Warns of users who are removed from {@code listener.users}, but can still log in through the password file.
+     *
+     * @param requested the users whom a patch removes, whether {@code listener.users} has them or not
+     */
     public static Optional<Notice> remainingLogins(Configuration before, Configuration after, List<String> requested) {
         Listener former = before.queues().listener();
         Listener next = after.queues().listener();

@@ -4,7 +4,10 @@ import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.NameChange;
 import org.jspecify.annotations.Nullable;
 
-/** {@link MqttDqProperties} as bridges and queues see it. The simulation has its own. Thread-safe and non-blocking. */
+/**
+ * The view that bridges and queues have of {@link MqttDqProperties}. The simulation tests have their own
+ * implementation. Thread-safe and non-blocking.
+ */
 public interface ActiveConfiguration {
 
     Configuration current();

@@ -34,7 +34,10 @@ final class ChangePoller {
         previousFingerprint = versions.lastRead();
     }
 
-    /** @param candidate a valid configuration that has not got its resources; null to stop retrying */
+    /**
+     * @param candidate a valid configuration that was rejected because a resource, such as a port, was unavailable;
+     *     null to stop retrying
+     */
     void setRetryCandidate(@Nullable Configuration candidate) {
         awaitingResources = candidate;
         pollsSinceRetry = 0;

@@ -38,7 +38,10 @@ final class ConfigMapSource implements ConfigurationSource {
         return Optional.of(version(snapshot, () -> reportForFallback(snapshot, versions)));
     }
 
-    /** Only the last good version may have mistakes. */
+    /**
+     * A report that tolerates likely mistakes if the snapshot is the last good version, which has run before. Any other
+     * version is validated strictly.
+     */
     static ValidationReport reportForFallback(ConfigMapSnapshot snapshot, ConfigMapVersions versions) {
         boolean isLastGood = versions.lastGood().equals(Optional.of(snapshot));
         return isLastGood ? ValidationReport.toleratingMistakes() : new ValidationReport();

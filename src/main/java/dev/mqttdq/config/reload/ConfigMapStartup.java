@@ -33,7 +33,10 @@ public final class ConfigMapStartup implements ApplicationListener<ApplicationEn
         }
     }
 
-    /** Chooses as {@link VersionTracker} will, so that both use the same version. */
+    /**
+     * Installs the newest version if it is valid, and else the fallback. {@link VersionTracker} later makes the same
+     * choice, so that both use the same version.
+     */
     private static void installValid(ConfigMapVersions versions, ConfigurationLoader loader) {
         ConfigMapSnapshot newest = versions.newest();
         ConfigMapSnapshot fallback = versions.fallback();

@@ -71,9 +71,15 @@ final class ConfigMapWatch implements SmartLifecycle {
     private boolean propertySourcesRead;
     private @Nullable String loggedFailure;
     private String reportedResult = "";
-    /** The last message of each Warning whose cause lasts, by reason. */
+    /**
+     * The last message of each Kubernetes Warning event that was sent, by its reason, so that it is not repeated while
+     * its cause lasts.
+     */
     private final Map<String, String> reportedWarnings = new HashMap<>();
-    /** The version at the last refresh of the property sources; null also if it did not exist. */
+    /**
+     * The ConfigMap at the last refresh of the property sources. It is null before the first refresh, and if the
+     * ConfigMap did not exist.
+     */
     private @Nullable ConfigMap refreshed;
 
     private String refreshFailure = "";
@@ -119,7 +125,8 @@ final class ConfigMapWatch implements SmartLifecycle {
             ConfigMap current = client.configMaps().withName(name).get();
             String failure = running ? refreshPropertySources(current) : "";
             if (!running) {
-                // An upgrade can change the ConfigMap and stop the pod at the same moment.
+                // Apply nothing during a shutdown. An upgrade can change the ConfigMap and stop the pod at the same
+                // moment.
                 return;
             }
             if (versions != null) {
@@ -130,7 +137,8 @@ final class ConfigMapWatch implements SmartLifecycle {
                 applySnapshot(versions, current, earlier);
             }
             if (watch == null && running) {
-                // Without the version of a list, the API server needs an etcd feature that older clusters lack.
+                // Start the watch at the resource version of a list. Without one, the API server needs an etcd feature
+                // that older clusters lack.
                 var selected = client.configMaps().withField("metadata.name", name);
                 String version = selected.list().getMetadata().getResourceVersion();
                 watch = selected.withResourceVersion(version).watch(new Notifications());
@@ -147,8 +155,8 @@ final class ConfigMapWatch implements SmartLifecycle {
     }
 
     /**
-     * Returns the failure to read this ConfigMap, or an empty text. A change is read at once. While any source is
-     * unread, the polls retry with a back-off.
+     * Has Spring Cloud reread its property sources if this ConfigMap has changed, and with a back-off while any source
+     * is unread. Returns why this ConfigMap could not be read, or an empty text.
      */
     private String refreshPropertySources(@Nullable ConfigMap current) {
         if (refresher == null) {
@@ -213,7 +221,7 @@ final class ConfigMapWatch implements SmartLifecycle {
         }
         known.confirm();
         reportResult();
-        // A reload can outlast the wait in stop(), and the client is closed by then.
+        // Check "running" again: a reload can outlast the wait in stop(), and the client is closed by then.
         if (current != null && running) {
             events.send(client, current.getMetadata());
         }
@@ -252,7 +260,10 @@ final class ConfigMapWatch implements SmartLifecycle {
         warnOnce("RestartRequired", configurations.pendingRestart().orElse(""));
     }
 
-    /** An empty message ends the warning. */
+    /**
+     * Sends a Warning event, unless the last one for this reason had the same message. An empty message means that its
+     * cause has ended.
+     */
     private void warnOnce(String reason, String message) {
         if (!message.equals(reportedWarnings.put(reason, message)) && !message.isEmpty()) {
             events.warning(reason, message);
@@ -282,7 +293,10 @@ final class ConfigMapWatch implements SmartLifecycle {
         }
     }
 
-    /** The management context, a child, publishes this event too. */
+    /**
+     * Stops the watch before Spring Cloud closes the Kubernetes client. It ignores the same event from the management
+     * context, which is a child context.
+     */
     @EventListener
     @Order(Phases.Shutdown.CONFIG_MAP_WATCH)
     void stopBeforeTheClientCloses(ContextClosedEvent event) {
@@ -291,7 +305,7 @@ final class ConfigMapWatch implements SmartLifecycle {
         }
     }
 
-    /** Waits for a running read. */
+    /** Stops the watch, and waits a few seconds for a read that is in progress. */
     @Override
     public void stop() {
         running = false;

@@ -47,7 +47,10 @@ public class ConfigurationBeans {
                 Clock.systemUTC());
     }
 
-    /** Saves the configuration before any bridge connects, but not in a run that only records a class-data archive. */
+    /**
+     * Saves the configuration before any bridge connects, but not in a run that only records a class data sharing (CDS)
+     * archive.
+     */
     @Bean
     StartStep configurationSaving(ConfigurationService configurations) {
         return new StartStep(Phases.SITE, configurations::startSaving);
@@ -81,7 +84,10 @@ public class ConfigurationBeans {
                 .register(registry);
     }
 
-    /** The sources are looked up late, because some of them depend on the meter registry. */
+    /**
+     * Collects the settings that have no effect. The beans are looked up at each call, because some of them depend on
+     * the meter registry.
+     */
     private static List<String> unappliedSettings(ObjectProvider<RuntimeWarnings> sources) {
         return sources.stream()
                 .flatMap(source -> source.unappliedSettings().stream())

@@ -86,7 +86,7 @@ public record ConfigurationDiff(Map<String, Kind> bridges, boolean queues) {
         if (now.equals(old)) {
             return null;
         }
-        // The inbound flow stores each message with the stream ID of its batches.
+        // Turning batches on or off also concerns the inbound flow, which stores a batch stream ID with each message.
         if (old.batch().isEnabled() != now.batch().isEnabled()) {
             return Kind.REBUILD;
         }

@@ -103,7 +103,10 @@ public final class ConfigurationLoader {
                 configFile.filter(file -> isService && versions.isEmpty()).map(file -> new LastGoodFile(file, dataDir));
     }
 
-    /** The pods of one site share the configured name, so all but pod 0 append the suffix of their pod name. */
+    /**
+     * The configured node name. The pods of one site share it, so every pod but number 0 appends the suffix of its pod
+     * name.
+     */
     private @Nullable String configuredName() {
         String suffix = nonBlank(properties.kubernetes().podName())
                 .map(pod -> "-" + pod.substring(pod.lastIndexOf('-') + 1))
@@ -164,7 +167,8 @@ public final class ConfigurationLoader {
     }
 
     /**
-     * While set, default client IDs for subscribing stay those of a cluster, even if the sources disable cluster mode.
+     * While this is set, the default client IDs for subscribing stay those of a cluster, even if the configuration
+     * disables cluster mode.
      */
     void keepSharedSessions(boolean keep) {
         keepSharedSessions = keep;
@@ -273,8 +277,9 @@ public final class ConfigurationLoader {
     }
 
     /**
-     * A mistake in the last good file is tolerated because that text has run before. An exclusion from a variable or a
-     * property may have changed since, and would then let private topics through.
+     * Checks strictly the exclusions that come from a variable or a Spring property. Mistakes in the last good file are
+     * tolerated because that text has run before, but these values may have changed since, and would then let private
+     * topics through.
      */
     private static void refuseExclusionsOfEnvironment(
             Configuration configuration, Map<String, Object> ofFile, Map<String, Object> all) {
@@ -297,7 +302,10 @@ public final class ConfigurationLoader {
         return snapshot.tree(configFile.orElseThrow().name());
     }
 
-    /** What sets each setting that overrides these settings of the file, by key. */
+    /**
+     * The settings for which a variable or a Spring property overrides the file, by key, each with a description of its
+     * source.
+     */
     public Map<String, String> overrides(Map<String, Object> ofFile) {
         Map<String, String> overrides = new TreeMap<>();
         new SpringSettings(configMaps.withLastRead())
@@ -322,7 +330,10 @@ public final class ConfigurationLoader {
                 .toList();
     }
 
-    /** The variables of the active configuration whose secret file was removed. Only they keep their last value. */
+    /**
+     * The variables of the active configuration whose secret file was removed. It also forgets the remembered values of
+     * all variables that this configuration does not use.
+     */
     List<String> removedSecrets(Configuration active) {
         variables.forgetAllExcept(active.variables().values().stream()
                 .flatMap(reference -> VariableReference.nameIn(reference).stream())

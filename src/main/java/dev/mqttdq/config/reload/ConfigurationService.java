@@ -110,11 +110,15 @@ public final class ConfigurationService
         loaded.resolvedServers().forEach(log::info);
         properties.updateNameChange(loader.site().change());
         warnings().forEach(log::warn);
-        // The last good version lacks the operator's latest changes, so it must not cause any removal.
+        // After a start from the last good version, the configuration does not count as complete. That version lacks
+        // the operator's latest changes, so nothing may be removed for being absent from it.
         properties.markComplete(allSourcesRead && start.reload().outcome() == Reload.Outcome.APPLIED);
     }
 
-    /** Call once all beans exist. Before that, Spring delays the refresh event, and listeners are missing. */
+    /**
+     * Starts to poll the file and the secret files. Call it once all beans exist, because until then Spring delays the
+     * refresh event, and some listeners are not registered.
+     */
     public void startPolling() {
         if (loader.configFile().isPresent() || loader.secretsDirectory().isPresent()) {
             Future<?> unused = thread.scheduleWithFixedDelay(
@@ -140,7 +144,10 @@ public final class ConfigurationService
         }
     }
 
-    /** With Kafka, the working directory may be read-only, and only the operator creates a data directory. */
+    /**
+     * Whether state files are saved. With Kafka, they are saved only if the operator has created a data directory,
+     * because the working directory may be read-only.
+     */
     private boolean usesDataDirectory() {
         return !current().engine().isKafka() || Files.isDirectory(current().dataDir());
     }
@@ -167,7 +174,8 @@ public final class ConfigurationService
             } catch (IOException e) {
                 return Optional.of("Cannot store the answer (" + e.getMessage() + "); check the data directory");
             }
-            // The site ID may change, and no session must act on the answer under the former ID.
+            // Reload before publishing the answer. The site ID may change, and no session must act on the answer under
+            // the former ID.
             reloadNow();
             properties.updateNameChange(loader.site().change());
             return Optional.empty();
@@ -250,8 +258,8 @@ public final class ConfigurationService
     }
 
     /**
-     * Spring Cloud's own event arrives on any thread, after {@code /actuator/refresh} or a ConfigMap has changed the
-     * environment.
+     * Performs the reload for our own {@link ReloadEvent}. Spring Cloud's event only schedules a reload, because it
+     * arrives on any thread, after {@code /actuator/refresh} or a ConfigMap has changed the environment.
      */
     @Override
     public void onApplicationEvent(EnvironmentChangeEvent event) {
@@ -282,7 +290,8 @@ public final class ConfigurationService
             Future<?> unused = thread.schedule(
                     () -> {
                         reloadScheduled.set(false);
-                        // The executor runs delayed tasks also after its shutdown, when no event is delivered.
+                        // The executor still runs delayed tasks after its shutdown, but Spring no longer delivers the
+                        // reload event by then.
                         if (!thread.isShutdown()) {
                             guarded(this::reloadNow);
                         }
@@ -328,8 +337,9 @@ public final class ConfigurationService
     }
 
     /**
-     * While held, a reload that disables cluster mode only reduces the peer list to its first entry. Replicas that are
-     * leaving still share the subscriptions and have queues to hand over.
+     * Keeps cluster mode on during a scale-down. While it is held, a reload that disables cluster mode only reduces the
+     * peer list to its first entry, because the replicas that are leaving still share the subscriptions and have queues
+     * to hand over.
      */
     public void holdClusterMode(boolean hold) {
         holdClusterMode = hold;
@@ -341,7 +351,7 @@ public final class ConfigurationService
     private Configuration withRunningEngine(Configuration loaded) {
         EngineSettings running = current().engine();
         if (loaded.engine().type() != running.type()) {
-            // The other settings were validated for the wrong engine.
+            // Reject the whole change, because the other settings were validated for an engine that is not running.
             throw new InvalidConfigurationException(
                     List.of(new Problem("engine.type", null, "cannot change while the service runs; restart it")));
         }
@@ -412,7 +422,8 @@ public final class ConfigurationService
         Configuration before = current();
         if (loaded.hasSameValues(before) && loaded.notices().equals(before.notices())) {
             if (!loaded.equals(before)) {
-                // Writing out a default value changes no setting, but it removes a note.
+                // The values are equal, but a default was written out or removed. Keep the new instance, because its
+                // notes differ.
                 properties.update(state().with(loaded));
             }
             return recordOutcome(now, Reload.Outcome.UNCHANGED, List.of());
@@ -447,7 +458,10 @@ public final class ConfigurationService
                 : recordOutcome(now, Reload.Outcome.FAILED, List.copyOf(failures));
     }
 
-    /** A listener that fails must not keep the others from applying the change. */
+    /**
+     * Runs a notification, and records its failure, so that one listener that fails does not keep the others from
+     * applying the change.
+     */
     private void recordingFailure(List<Problem> failures, Runnable notification) {
         try {
             notification.run();
@@ -459,7 +473,7 @@ public final class ConfigurationService
 
     /** Reloads if the source has changed. Call it on this service's thread. */
     void pollFile() {
-        // Repeats a save that has failed.
+        // This retries a save that has failed, and otherwise writes nothing.
         save();
         source.poll();
         poller.poll();

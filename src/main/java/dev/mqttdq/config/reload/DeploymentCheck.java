@@ -35,7 +35,8 @@ public final class DeploymentCheck {
         try (ConfigurableApplicationContext context = prepare(file, settings)) {
             ConfigurationLoader loader = new ConfigurationLoader(context.getEnvironment(), variables);
             Configuration configuration = loader.load();
-            // Only warnings, because the service starts with them, and so must an upgrade that runs this check.
+            // These are only warnings, because the service starts in spite of them, so they must not stop an upgrade
+            // that runs this check.
             Stream<Notice> unusable = Stream.concat(
                             loader.resources().problems(configuration).stream().map(Problem::toString),
                             AccountFiles.of(context.getEnvironment()).check().stream())

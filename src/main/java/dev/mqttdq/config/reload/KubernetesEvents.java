@@ -55,7 +55,7 @@ public final class KubernetesEvents {
         }
     }
 
-    /** Best effort: the log has the same information. */
+    /** Sends the pending events. One that cannot be sent is dropped, because the log has the same information. */
     void send(KubernetesClient client, ObjectMeta configMap) {
         for (Event event = pending.poll(); event != null; event = pending.poll()) {
             Event addressed = new EventBuilder(event)

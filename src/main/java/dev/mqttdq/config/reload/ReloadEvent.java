@@ -18,7 +18,8 @@ public final class ReloadEvent extends EnvironmentChangeEvent {
     private transient @Nullable Reload result;
 
     /**
-     * The source is not the application context, so Spring Cloud does not reset and rebind its own properties beans.
+     * Creates the event with the service as its source. If that were the application context, Spring Cloud would reset
+     * and rebind its own properties beans.
      */
     ReloadEvent(ConfigurationService source) {
         super(source, Set.of());

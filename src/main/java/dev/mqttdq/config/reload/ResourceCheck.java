@@ -22,8 +22,9 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * Finds what a valid configuration needs but cannot get on this machine. Only the problems that a change introduces
- * reject it, so a site that already has one still starts, and accepts other changes. Thread-safe.
+ * Finds the resources that a valid configuration needs but cannot get on this machine, such as a port or an SSL bundle.
+ * Only the problems that a change introduces reject it, so a site that already has one still starts, and accepts other
+ * changes. Thread-safe.
  */
 final class ResourceCheck {
 
@@ -68,12 +69,13 @@ final class ResourceCheck {
 
     List<Problem> introduced(Configuration before, Configuration after) {
         List<Problem> problems = added(this::problems, before, after);
-        // A mistyped path would lock out all users.
+        // Check the password file, because a mistyped path would lock out all users.
         problems.addAll(added(CredentialFiles::unreadablePasswordFile, before, after));
         after.bridges().forEach((name, bridge) -> {
             BridgeSettings former = before.bridges().get(name);
             Path directory = bridge.queue().baseDir();
-            // A new bridge stops nothing that works, so it may wait for its volume.
+            // Check only a bridge whose directory changes. A new bridge stops nothing that works, so it may wait for
+            // its volume.
             if (former != null && !former.queue().baseDir().equals(directory) && !isWritable(directory.resolve(name))) {
                 problems.add(new Problem(
                         "bridges." + name + ".queue.base_dir",

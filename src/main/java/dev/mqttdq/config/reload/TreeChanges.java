@@ -24,8 +24,8 @@ public final class TreeChanges {
     private TreeChanges() {}
 
     /**
-     * Reverts to the file wherever the given value is the shown one. Defaults and values from the environment then stay
-     * out of the file.
+     * Keeps the file's own value, or no value, wherever a client sent back the value that the API had shown it.
+     * Defaults and values from the environment then stay out of the file.
      *
      * @param wanted the given tree with its hidden values restored
      */
@@ -60,7 +60,7 @@ public final class TreeChanges {
         return result;
     }
 
-    /** Parsers choose the type of a number by its size. */
+    /** Converts all values to text for a comparison, because parsers choose the type of a number by its size. */
     private static Object comparable(@Nullable Object value) {
         if (value instanceof Map<?, ?>) {
             Map<String, Object> copy = new HashMap<>(map(value));
@@ -73,7 +73,10 @@ public final class TreeChanges {
         return Optional.ofNullable(value).map(Object::toString);
     }
 
-    /** The keys and list items that only the first tree has, apart from whole bridges. Values may be secret. */
+    /**
+     * The keys and list items that only the first tree has, apart from whole bridges. The result has no values, because
+     * they may be secret.
+     */
     public static List<String> removed(Map<String, Object> before, Map<String, Object> after) {
         List<String> removed = new ArrayList<>();
         addRemoved("", before, after, removed);
@@ -98,7 +101,7 @@ public final class TreeChanges {
         return Printable.of(key.replaceFirst("^queues\\.(?=listener)", ""));
     }
 
-    /** The keys that differ, each with the kind of its change. Values may be secret. */
+    /** The keys that differ, each with the kind of its change. The result has no values, because they may be secret. */
     static List<String> edits(Map<String, Object> before, Map<String, Object> after) {
         List<String> edits = new ArrayList<>();
         addEdits("", before, after, edits);
@@ -143,7 +146,8 @@ public final class TreeChanges {
                 removed.add(here);
             } else if (value instanceof List<?> items) {
                 List<?> left = next instanceof List<?> list ? list : List.of(next);
-                // Once the list has a new item, a missing one may only have been edited.
+                // Report removed items only if the list has no new item. Otherwise a missing one may only have been
+                // edited.
                 boolean onlyShrinks = items.containsAll(left);
                 IntStream.range(0, items.size())
                         .filter(index -> onlyShrinks && !left.contains(items.get(index)))

@@ -86,7 +86,10 @@ public final class VersionTracker {
         }
     }
 
-    /** The resource problems that an edit introduces. A restart must not apply what a reload would reject. */
+    /**
+     * The resource problems, such as a port in use, that the newest version has and the last good one has not. They
+     * reject it at a start too, because a restart must not apply what a reload would reject.
+     */
     private List<Problem> regressions(Version lastGood, Configuration loaded) {
         try {
             Configuration before = lastGood.load().get();
@@ -199,7 +202,10 @@ public final class VersionTracker {
         }
     }
 
-    /** A removed secret file counts too, because it may revoke a user. */
+    /**
+     * Whether the file or the secret files have changed since the last read. A removed secret file counts too, because
+     * it may revoke a user.
+     */
     boolean differsFromLastRead(String fingerprint, Set<String> secrets) {
         return !fingerprint.equals(lastRead) || !secretsRead.equals(secrets);
     }

@@ -180,7 +180,8 @@ public record BridgeSettings(
     private static final String FIELD_NAME_RULE = "must be a field name of up to 100 printable characters";
 
     public BridgeSettings {
-        // At IoT Hub, a second connection needs a second device identity. One batch carries all partitions.
+        // Use one connection to Azure IoT Hub, where a second would need a second device identity, and for batches,
+        // because one batch carries the messages of all partitions.
         poolSize = remote.profile() == Profile.AZURE_IOT_HUB || batch.isEnabled() ? 1 : poolSize;
     }
 
@@ -260,7 +261,10 @@ public record BridgeSettings(
         }
     }
 
-    /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
+    /**
+     * Whether the bridge may fall back to MQTT 3.1.1. Loop prevention by {@code site} or {@code max_hops} rules that
+     * out, because it relies on MQTT 5 user properties.
+     */
     public boolean allowsVersionFallback() {
         return protoFallback && protoVer == ProtocolVersion.V5 && !needsSiteTagAt(remote) && maxHops == 0;
     }
@@ -279,14 +283,15 @@ public record BridgeSettings(
     }
 
     /**
-     * Whether a backlog is sent at the automatic pace. Batches are not, because their receiver stores them. Nor are
-     * messages with a deadline, which the pace could make late.
+     * Whether {@code max_publish_rate = auto} limits the rate at which a backlog is sent. That protects slow
+     * subscribers, so it does not apply to batches, whose receiver stores them. Nor does it apply with a deadline,
+     * because it could make messages late.
      */
     public boolean pacesBacklog() {
         return maxPublishRate < 0 && !batch.isEnabled() && !hasDeadline();
     }
 
-    /** The limit on all messages; 0 for none, also with {@code auto}. */
+    /** The fixed limit in messages per second; 0 for none, and also for {@code auto}. */
     public double fixedPublishRate() {
         return Math.max(0, maxPublishRate);
     }
@@ -297,9 +302,10 @@ public record BridgeSettings(
     }
 
     /**
-     * How long messages wait for a subscriber after a connect. EMQX also reports no subscriber for a message that a
-     * rule has processed, so each retry would run that rule again. With a deadline, the pauses between the retries
-     * would make timely messages late.
+     * How long messages are retried after a connect while the remote reports no subscriber for them. With {@code auto},
+     * they are not retried at EMQX, which also reports no subscriber for a message that a rule has processed, so that
+     * each retry would run the rule again. Nor are they with a deadline, because the pauses between the retries would
+     * make timely messages late.
      */
     public Duration effectiveSubscriberWait() {
         if (!hasAutoSubscriberWait()) {
@@ -310,7 +316,10 @@ public record BridgeSettings(
         return isEmqx || hasDeadline() ? Duration.ZERO : Duration.ofMinutes(2);
     }
 
-    /** Whether the settings select topics that begin with Sparkplug's namespace, or name it after a prefix. */
+    /**
+     * Whether the bridge may receive Sparkplug messages: its filters match or name Sparkplug's namespace, or its topics
+     * have a prefix that the namespace could follow.
+     */
     public boolean mayReceiveSparkplug() {
         TopicFilter sparkplug = new TopicFilter(OrderKey.SPARKPLUG + "#");
         boolean named =
@@ -319,7 +328,10 @@ public record BridgeSettings(
         return named || prefixed || filterTopic.deliversAnyOf(sparkplug);
     }
 
-    /** Whether each message of a topic needs its own millisecond. A topic interval drops the others anyway. */
+    /**
+     * Whether the messages of a topic need distinct arrival times in {@code arrival_field}. They do not if the format
+     * has only seconds, or if {@code topic_interval_ms} drops the messages that arrive close together anyway.
+     */
     public boolean needsDistinctTimes() {
         return arrivalField != null && arrivalFormat != ArrivalField.Format.UNIX && topicInterval.isZero();
     }

@@ -124,7 +124,10 @@ public record BrokerSettings(
         }
     }
 
-    /** Shorter for shared subscriptions, because mosquitto keeps giving messages to a member that never returns. */
+    /**
+     * The default session expiry. It is shorter for shared subscriptions, because mosquitto keeps giving messages to
+     * the session of a group member that never returns.
+     */
     public static Duration defaultSessionExpiry(boolean shared) {
         return Duration.ofDays(shared ? 1 : 14);
     }
@@ -192,7 +195,10 @@ public record BrokerSettings(
         return broker.written();
     }
 
-    /** The files whose change takes a reconnect. A token is renewed on the open connection instead. */
+    /**
+     * The credential and certificate files whose change requires a reconnect. The token file is not among them, because
+     * a token is renewed on the open connection.
+     */
     public List<Path> files() {
         SslSettings used = ssl.enable() ? ssl : SslSettings.OFF;
         return Stream.of(
@@ -277,7 +283,10 @@ public record BrokerSettings(
         }
     }
 
-    /** Whether there is a password, and it leaves this machine. An unset variable counts: the service may have it. */
+    /**
+     * Whether there is a password, and it leaves this machine. A reference to an unset variable counts as a password,
+     * because the variable may be set for the service.
+     */
     public boolean sendsPasswordOverNetwork() {
         boolean crossesNetwork = access.proxy() != null || !servers().stream().allMatch(ServerAddress::isThisMachine);
         return (!password.isEmpty() || access.passwordFile() != null) && crossesNetwork;
@@ -291,7 +300,10 @@ public record BrokerSettings(
         return Stream.concat(Stream.of(broker), link.fallbackServers().stream()).toList();
     }
 
-    /** These settings with defaults for those that no subscribing connection uses, even if publishers share it. */
+    /**
+     * A copy in which the settings that affect only publishing have their defaults. It shows whether a change concerns
+     * the subscribing connection, even if publishers share that connection.
+     */
     public BrokerSettings forSubscribing() {
         LinkSettings subscribing = new LinkSettings(
                 link.fallbackServers(),

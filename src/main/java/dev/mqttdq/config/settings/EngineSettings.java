@@ -74,13 +74,19 @@ public record EngineSettings(
             Map<@Pattern(regexp = "[a-z0-9._]+", message = "names must be Kafka client properties") String, Secret>
                     properties) {
 
-        /** As the value of a topic setting: it is not sent, and it is trusted if the cluster does not report it. */
+        /**
+         * The value that leaves a topic setting to the Kafka cluster. The setting is then not sent when a topic is
+         * created, and is assumed to be safe if the cluster does not report it.
+         */
         public static final String CLUSTER_DEFAULT = "default";
 
         /** The least {@code max.message.bytes} that holds every record of the engine. */
         public static final int MIN_MESSAGE_BYTES = 1 << 20;
 
-        /** The default {@code linger.ms}. A commit flushes, so lingering only merges a transaction's requests. */
+        /**
+         * The default {@code linger.ms}. Committing a transaction flushes the producer, so lingering adds no delay, and
+         * only merges the transaction's requests.
+         */
         public static final int LINGER_MS = 5;
 
         /** The least {@code min.insync.replicas}. */

@@ -154,7 +154,7 @@ public record MessageQueueSettings(
             "names must begin with a letter or digit and consist of at most 256 letters, digits, '.', '_' and '-'";
 
     public MessageQueueSettings {
-        // Other queues ignore it, so it must not affect equality.
+        // Only a last-value queue uses the key expression, so it must not affect the equality of other queues.
         keyExpression = lastValue ? keyExpression : null;
     }
 
@@ -167,7 +167,10 @@ public record MessageQueueSettings(
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "topicFilter", otherFilter));
     }
 
-    /** Takes the type of an existing queue, for a declaration that leaves it open. */
+    /**
+     * A copy that is a last-value queue if the existing queue is one. It is for a declaration that does not state the
+     * type.
+     */
     public MessageQueueSettings withTypeOf(MessageQueueSettings existing) {
         KeyExpression key = existing.keyExpression();
         return key == null
@@ -179,7 +182,7 @@ public record MessageQueueSettings(
         return writtenDeadLetterBytes < 0;
     }
 
-    /** The written limit of the dead letters, or the least that the automatic one keeps. */
+    /** The configured size limit of the dead letters or, with {@code auto}, the size that is always kept. */
     public long deadLetterBytes() {
         return StorageSettings.deadLetterBytes(writtenDeadLetterBytes);
     }
@@ -233,7 +236,10 @@ public record MessageQueueSettings(
         return Records.copy(MessageQueueSettings.class, this, Map.of("name", otherName, "renamedFrom", name));
     }
 
-    /** The group that a filter names literally, and of which it covers all that the queue accepts; otherwise null. */
+    /**
+     * The group whose whole content a subscription filter selects. Null unless the filter names one group without
+     * wildcards, and matches every topic of that group that the queue accepts.
+     */
     public @Nullable String groupSelectedBy(String filter) {
         String group = groupOf(filter);
         if (group == null || group.contains("+") || group.contains("#")) {

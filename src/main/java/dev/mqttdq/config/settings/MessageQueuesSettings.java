@@ -170,7 +170,7 @@ public record MessageQueuesSettings(
             return all;
         }
 
-        /** A password file counts even while it is empty or missing. */
+        /** Whether users are configured. A password file counts even while it is empty or missing. */
         public boolean hasUsers() {
             return !users.isEmpty() || passwordFile != null;
         }
@@ -189,7 +189,7 @@ public record MessageQueuesSettings(
      */
     public record Endpoint(String key, @Nullable String address, int port, boolean tls, boolean webSocket) {
 
-        /** May wait for DNS. */
+        /** The socket address to bind. This may block on a DNS lookup. */
         public InetSocketAddress resolve() {
             return address == null ? new InetSocketAddress(port) : new InetSocketAddress(address, port);
         }
@@ -224,7 +224,9 @@ public record MessageQueuesSettings(
         /** A selector that matches no client, because MQTT strings cannot contain this character. */
         public static final String NOBODY = "\0";
 
-        /** Whether this topic of the rule denies {@code #} to all subscribers, which concerns no queue. */
+        /**
+         * Whether this topic of the rule denies {@code #} to all subscribers. Such a rule does not affect any queue.
+         */
         public boolean isDenyAll(String topic) {
             return !allow && !publish && username == null && clientId == null && topic.equals("#");
         }

@@ -67,7 +67,10 @@ public record NotifySettings(
         return stateTopic == null ? null : replaced(stateTopic, node);
     }
 
-    /** Only the default and the value of a variable still have the placeholder here. */
+    /**
+     * Replaces the node placeholder. Only the default and a value from a variable still contain it here, because it was
+     * replaced in written values when the configuration was read.
+     */
     private static String replaced(String topic, String node) {
         return SitePlaceholders.fitsTopic(node) ? topic.replace(SitePlaceholders.NODE, node) : topic;
     }

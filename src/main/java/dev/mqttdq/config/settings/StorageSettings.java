@@ -55,17 +55,20 @@ public record StorageSettings(
         @Quiet @DefaultValue("0") @Min(0) @Max(10_000) Duration commitInterval,
         @Quiet @DefaultValue("0") @Min(0) Duration keepDelivered) {
 
-    /** What an automatic limit keeps of a partition even without room, if the volume is large enough. */
+    /**
+     * The size up to which the limit {@code auto} keeps a partition's messages even when free space is low, provided
+     * that the volume is large enough.
+     */
     public static final long GUARANTEED_TOTAL_BYTES = 1L << 30;
 
-    /** The same for the dead letters of a bridge or queue. */
+    /** The size up to which the limit {@code auto} always keeps the dead letters of a bridge or queue. */
     public static final long GUARANTEED_DEAD_LETTER_BYTES = 64L << 20;
 
     public boolean hasAutomaticLimit() {
         return writtenTotalBytes == 0;
     }
 
-    /** The written limit of a partition, or the least that the automatic one keeps. */
+    /** The configured size limit of a partition or, with {@code auto}, the size that is always kept. */
     public long maxTotalBytes() {
         return hasAutomaticLimit() ? GUARANTEED_TOTAL_BYTES : writtenTotalBytes;
     }
@@ -74,7 +77,7 @@ public record StorageSettings(
         return writtenDeadLetterBytes < 0;
     }
 
-    /** The written limit of the dead letters, or the least that the automatic one keeps. */
+    /** The configured size limit of the dead letters or, with {@code auto}, the size that is always kept. */
     public long deadLetterBytes() {
         return deadLetterBytes(writtenDeadLetterBytes);
     }

@@ -17,7 +17,10 @@ public record HostName(String name, boolean resolves, boolean inContainer) {
 
     static final String UNKNOWN = "localhost";
 
-    /** A container's ID or the pod of a Deployment. A MAC address looks the same as a short ID. */
+    /**
+     * Matches a host name that is a container's ID or the name of a Deployment's pod. A MAC address looks the same as a
+     * short ID, so it counts only inside a container.
+     */
     private static final Pattern OF_CONTAINER =
             Pattern.compile("[0-9a-f]{12}|[0-9a-f]{64}|.+-[bcdf4-9]{8,10}-[a-z0-9]{5}");
 
@@ -27,14 +30,17 @@ public record HostName(String name, boolean resolves, boolean inContainer) {
         try {
             return new HostName(InetAddress.getLocalHost().getHostName(), true, isContainer());
         } catch (UnknownHostException e) {
-            // The JDK reveals the name only here, as "name: cause".
+            // If the name does not resolve, the JDK reveals it only in this message, as "name: cause".
             String message = String.valueOf(e.getMessage());
             int end = message.indexOf(": ");
             return new HostName(end > 0 ? message.substring(0, end) : UNKNOWN, false, isContainer());
         }
     }
 
-    /** The signs of our own image, of any image that starts Java directly, and of the common runtimes. */
+    /**
+     * Whether there is a sign of a container: our own image, any image that starts Java as process 1, or a common
+     * runtime.
+     */
     private static boolean isContainer() {
         return System.getProperty("image.data-dir") != null
                 || ProcessHandle.current().pid() == 1
@@ -42,7 +48,7 @@ public record HostName(String name, boolean resolves, boolean inContainer) {
                 || Stream.of("/.dockerenv", "/run/.containerenv").map(Path::of).anyMatch(Files::exists);
     }
 
-    /** Whether such a name can change at any start on this host. */
+    /** Whether this name is generated or a placeholder, so that it can change at any start on this host. */
     boolean isGenerated(String candidate) {
         return UNNAMED.matcher(candidate).matches()
                 || (inContainer && OF_CONTAINER.matcher(candidate).matches());

@@ -47,7 +47,9 @@ final class SiteId {
         this.stores = stores;
     }
 
-    /** A disk failure is a warning, and the ID then lasts until the process exits. */
+    /**
+     * Reads the ID, or creates it. A disk failure is only a warning, and the new ID then lasts until the process exits.
+     */
     synchronized String get(ValidationReport findings) {
         if (id != null) {
             return id;

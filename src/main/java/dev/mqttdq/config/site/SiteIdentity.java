@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Resolves the node name and the site ID. The name is the configured one, or else the host name, except that a
- * generated host name never replaces the name in the data directory.
+ * Resolves the node name, and the site ID, which is the random part of the default client IDs. The name is the
+ * configured one, or else the host name, except that a generated host name never replaces the name in the data
+ * directory.
  *
  * <p>After a {@link NameChange}, the site uses an ID derived from the stored one, so that a copy does not disconnect
  * its original. A renamed site gets the stored ID back, and a copy keeps the derived one. Thread-safe.
@@ -40,16 +41,17 @@ public final class SiteIdentity {
 
     /** How the data directory is used. */
     public enum Use {
-        /** It is only read. */
+        /** A command-line command only reads it. */
         COMMAND,
         SERVICE,
-        /** The sessions belong to all instances, so no name is stored. */
+        /** With the Kafka engine, the broker sessions belong to all instances, so no name is stored. */
         SHARED_STORAGE
     }
 
     /**
      * @param host the host name for which {@code name} was chosen; null if it was configured
-     * @param idOwner the node to which the stored site ID belongs; null if release 0.5.0 may have shared it
+     * @param idOwner the node name to which the stored site ID belongs; null if several nodes may have used that ID
+     *     under release 0.5.0
      * @param localPrefix the default client ID prefix at the local broker; null until a configuration needs it
      */
     private record Stored(
@@ -63,7 +65,7 @@ public final class SiteIdentity {
         }
     }
 
-    /** Writes nothing. */
+    /** Reads the stored identity. It writes nothing. */
     public SiteIdentity(Path dataDir, @Nullable String configured, Supplier<HostName> hostName, Use use) {
         this.dataDir = dataDir;
         this.use = use;
@@ -81,7 +83,9 @@ public final class SiteIdentity {
         }
     }
 
-    /** Every release that wrote version 1 used the common prefix. */
+    /**
+     * Converts a file of version 1, which has no prefix. Every release that wrote that version used the common prefix.
+     */
     private static void upgrade(ObjectNode content) {
         if (content.path("version").asInt(0) == 1) {
             content.put("localPrefix", BrokerSettings.COMMON_PREFIX);
@@ -95,7 +99,8 @@ public final class SiteIdentity {
         if (hasData() && !host.resolves()) {
             return HostName.UNKNOWN;
         }
-        // An upgrade re-creates a container, so only release 0.5.0's record of the first name can keep its topics.
+        // An upgrade re-creates the container, and so changes a generated host name. Use the first name that release
+        // 0.5.0 recorded, so that the topics with the node name stay the same.
         return use != Use.SHARED_STORAGE && host.isGenerated(host.name())
                 ? id.firstNode().filter(host::isGenerated).orElse(host.name())
                 : host.name();
@@ -125,7 +130,10 @@ public final class SiteIdentity {
                 prefix);
     }
 
-    /** Data without a site file is older than that file, so its sessions have the common prefix. */
+    /**
+     * The recorded client ID prefix at the local broker; null for a new data directory. Data without {@code site.json}
+     * was written before that file existed, so its sessions have the common prefix.
+     */
     private @Nullable String recordedPrefix(@Nullable Stored last) {
         if (last != null) {
             return last.localPrefix();
@@ -164,7 +172,10 @@ public final class SiteIdentity {
         return state.change();
     }
 
-    /** The service creates it at the first call. */
+    /**
+     * The site ID to use: the stored one, or one derived from it while it belongs to another node name. The service
+     * creates the stored ID at the first call.
+     */
     public synchronized String siteId(ValidationReport findings) {
         String stored = id.get(findings);
         return state.idOwner() == null || name().equals(state.idOwner()) ? stored : derivedFrom(stored);

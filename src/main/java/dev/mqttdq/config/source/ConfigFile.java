@@ -20,11 +20,11 @@ import java.util.Map;
  */
 public record ConfigFile(Path path) {
 
-    /** Follows the name of a file without settings. */
+    /** The text that follows the name of a file without settings in a warning or error. */
     public static final String IS_EMPTY =
             " is empty and may be truncated; write 'bridges {}' if it is meant to have no bridges";
 
-    /** Long enough to make an accidental collision negligible. */
+    /** The length of a fingerprint. It is long enough to make an accidental collision negligible. */
     private static final int FINGERPRINT_BYTES = 8;
 
     private static final String KEY = SpringSettings.PREFIX + ".config-file";

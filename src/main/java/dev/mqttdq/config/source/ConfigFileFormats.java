@@ -25,7 +25,7 @@ import org.yaml.snakeyaml.parser.ParserException;
 /** Parses and renders a configuration as HOCON (which includes JSON) or YAML 1.1. */
 public final class ConfigFileFormats {
 
-    /** The same as the YAML parser's own limit. */
+    /** The maximum nesting depth. It equals the YAML parser's own limit. */
     private static final int DEPTH = 50;
 
     private static final int VALUES = 1_000_000;
@@ -70,7 +70,7 @@ public final class ConfigFileFormats {
                         + ", and the Content-Type application/json, application/hocon or application/yaml selects the format");
     }
 
-    /** @param remedy follows a syntax error, which may be due to the wrong format */
+    /** @param remedy the text to append to a syntax error, which may be due to the wrong format */
     private static Map<String, Object> parse(String source, ConfigFormat format, String text, String remedy) {
         try {
             InputLimits.problem(text, MemoryBudget.OF_PROCESS).ifPresent(ConfigFileFormats::refuse);
@@ -115,7 +115,10 @@ public final class ConfigFileFormats {
         }
     }
 
-    /** Text that was copied from a web page has them, and YAML reports the error on a later line. */
+    /**
+     * A hint that names the first line with a no-break space; empty if there is none. Text that was copied from a web
+     * page has such spaces, and YAML reports the error on a later line.
+     */
     private static String noBreakSpaceIn(String text) {
         int index = text.indexOf('\u00a0');
         if (index < 0) {
@@ -134,7 +137,9 @@ public final class ConfigFileFormats {
                         new Problem("Spring properties (application.yaml)", null, describe((YAMLException) cause)));
     }
 
-    /** The library's own message quotes the text, which may hold secrets. */
+    /**
+     * Describes a YAML error in our own words, because the library's message quotes the text, which may hold secrets.
+     */
     private static String describe(YAMLException failure) {
         String line = failure instanceof MarkedYAMLException marked && marked.getProblemMark() != null
                 ? "line " + (marked.getProblemMark().getLine() + 1) + " "

@@ -17,7 +17,7 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
 /**
- * Both keys of the ConfigMap at one version, as unresolved text.
+ * The two keys of the Kubernetes ConfigMap that the service reads, at one version and as unresolved text.
  *
  * @param config the configuration file; null if the key or the whole ConfigMap is missing
  * @param application the key {@code application.yaml}; may be empty
@@ -29,7 +29,10 @@ public record ConfigMapSnapshot(@Nullable String config, String application) {
 
     static final String APPLICATION = "application.yaml";
 
-    /** Reads one version: the kubelet writes each into a new directory and then swaps a link. */
+    /**
+     * Reads both keys from the same version of the mounted ConfigMap. The kubelet writes each version into a new
+     * directory and then swaps a link, so this reads again if the link has changed meanwhile.
+     */
     static ConfigMapSnapshot ofMount(ConfigFile file) {
         try {
             while (true) {
@@ -66,9 +69,9 @@ public record ConfigMapSnapshot(@Nullable String config, String application) {
 
     /** @throws InvalidConfigurationException on a syntax error */
     public MapPropertySource properties() {
-        // The strict parser first: it limits size and depth, and its errors do not quote the text.
+        // Parse with our strict parser first, because it limits size and depth, and its errors do not quote the text.
         ConfigFileFormats.parse(APPLICATION, application);
-        // As the only key: beside another one, Spring Cloud Kubernetes would skip it.
+        // Pass it as the only key, because Spring Cloud Kubernetes would skip it beside another one.
         return new MapPropertySource(
                 PROPERTY_SOURCE,
                 SourceDataEntriesProcessor.processAllEntries(

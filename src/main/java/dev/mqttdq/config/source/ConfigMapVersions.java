@@ -34,7 +34,7 @@ public final class ConfigMapVersions {
 
     private record Stored(ConfigMapSnapshot snapshot, List<String> outdated) {}
 
-    /** Writes nothing. */
+    /** Reads the stored state and the mount. It writes nothing. */
     public ConfigMapVersions(ConfigFile file, Path dataDir) {
         this.file = file;
         stored = new JsonStateFile<>(dataDir.resolve("last-good-configuration.json"), VERSION, Stored.class);
@@ -56,14 +56,17 @@ public final class ConfigMapVersions {
     }
 
     /**
-     * The version to start from if the newest is invalid. If even the last good one has become invalid, that is the
-     * mount.
+     * The version to start from if the newest is invalid: the last good one. If there is none, or if that is itself the
+     * invalid newest version, it is the content of the mount.
      */
     public synchronized ConfigMapSnapshot fallback() {
         return lastGood == null || lastGood.equals(newest) ? ConfigMapSnapshot.ofMount(file) : lastGood;
     }
 
-    /** Call before a valid version is applied, so that a crash cannot bring back an older one. */
+    /**
+     * Stores a valid version as the last good one. Call it before the version is applied, so that a crash cannot bring
+     * back an older one.
+     */
     public synchronized void accepted(ConfigMapSnapshot snapshot) {
         lastGood = snapshot;
         save();
@@ -79,7 +82,7 @@ public final class ConfigMapVersions {
         save();
     }
 
-    /** The result of a consistent read from the API. Returns whether it is a change. */
+    /** Records the result of a consistent read from the API as the newest version. Returns whether it is a change. */
     public synchronized boolean fetched(Map<String, String> data) {
         ConfigMapSnapshot previous = newest;
         newest = snapshot(data);
@@ -90,7 +93,7 @@ public final class ConfigMapVersions {
         return !newest.equals(previous);
     }
 
-    /** A version from a watch event that preceded the last {@link #fetched} version. */
+    /** Marks a version as outdated that a watch event reported before the last {@link #fetched} version. */
     public synchronized void superseded(Map<String, String> data) {
         markOutdated(snapshot(data));
     }

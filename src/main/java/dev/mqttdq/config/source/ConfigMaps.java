@@ -26,7 +26,7 @@ import org.springframework.util.StringUtils;
 /**
  * Tracks the ConfigMaps and Secrets among the property sources. Spring Cloud provides an empty source for a missing or
  * empty one, and none after a failed read. A failed read is no request to remove bridges, so the last content stays
- * active. It also does if all ConfigMaps disappear.
+ * active. The last content also stays active if all ConfigMaps disappear.
  *
  * <p>Thread-safe.
  */
@@ -106,7 +106,10 @@ public final class ConfigMaps {
                 .toList();
     }
 
-    /** Spring Cloud decides what to read before it has read anything, so a ConfigMap cannot declare further ones. */
+    /**
+     * Reads the names of the sources that the Spring properties declare. It ignores the properties from ConfigMaps and
+     * Secrets, as Spring Cloud does, which decides what to read before it has read any of them.
+     */
     private List<Named> readDeclaration(Kind kind) {
         MutablePropertySources sources = new MutablePropertySources(environment.getPropertySources());
         sources.remove(ConfigMapSnapshot.PROPERTY_SOURCE);
@@ -129,7 +132,10 @@ public final class ConfigMaps {
                 .toList();
     }
 
-    /** A property source is named {@code kind.name.namespace}, or after a profile's variant if only that exists. */
+    /**
+     * Whether the property source holds this ConfigMap or Secret. A source is named {@code kind.name.namespace}, or
+     * {@code kind.name-profile.namespace} if only a profile's variant exists.
+     */
     private boolean holds(PropertySource<?> source, Named named) {
         String prefix = named.kind.inSourceNames + "." + named.name;
         return source.getName().startsWith(prefix + ".")

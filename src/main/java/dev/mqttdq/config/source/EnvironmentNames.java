@@ -32,7 +32,8 @@ import org.springframework.core.env.EnumerablePropertySource;
  * {@code MQTT_DQ_BRIDGES_TO_CLOUD_POOL_SIZE} means {@code pool_size} of the bridge {@code to-cloud}, if that bridge
  * exists.
  *
- * <p>A variable that resembles no setting is only a warning, because others also write to the environment.
+ * <p>A variable that resembles no setting is only a warning, because other programs also set variables with this
+ * prefix.
  */
 public final class EnvironmentNames {
 
@@ -116,7 +117,10 @@ public final class EnvironmentNames {
         return name.toLowerCase(Locale.ROOT).replaceAll("[.-]", "_");
     }
 
-    /** Reports each of these variables that has our prefix and is ignored. It shows no value. */
+    /**
+     * Reports each of these variables that starts with {@code MQTT_DQ_} but matches no setting. The report shows no
+     * value.
+     */
     public void check(
             Collection<String> variables, Function<String, @Nullable Object> values, ValidationReport findings) {
         Set<String> used = paths(variables).keySet();
@@ -176,7 +180,8 @@ public final class EnvironmentNames {
         String advice = Guesses.HINTS
                 .unknownKey(section, asKey(section, words.substring(prefix.length())), value)
                 .replaceFirst("^unknown key( here)?[;,] ", "");
-        // Only this class knows the names of bridges and remotes, and the variables that are read elsewhere.
+        // Prefer a similar variable name from the list above to the general hint, because only this class knows the
+        // names of bridges and remotes, and the variables that are read elsewhere.
         boolean isSimilar = advice.startsWith("the nearest");
         return NearestName.similar(words, valid)
                 .filter(nearest -> prefix.isEmpty()
@@ -204,7 +209,7 @@ public final class EnvironmentNames {
                 .orElse(words);
     }
 
-    /** Adds the variable to each key that the advice quotes. */
+    /** Adds the name of the matching environment variable to each key that the advice quotes. */
     private static String withVariables(String advice, Settings<?> section, String prefix) {
         return QUOTED_KEY.matcher(advice).replaceAll(quoted -> {
             String key = quoted.group(1);

@@ -11,11 +11,17 @@ import java.util.stream.Stream;
 /** Recognizes the bridge settings of other products, which would otherwise give a long list of unknown keys. */
 public final class ForeignFormats {
 
-    /** No group of a bridge's settings has any of these, so a bridge named {@code mqtt} is not mistaken for them. */
+    /**
+     * Keys that other products have in {@code bridges.mqtt.<name>}. None of our nested bridge settings has these names,
+     * so a bridge of ours that is named {@code mqtt} is not mistaken for their format.
+     */
     private static final Set<String> FOREIGN_KEYS =
             Set.of("server", "connector", "egress", "ingress", "forwards", "subscription");
 
-    /** These files are usually not valid HOCON. EMQX 3 omits {@code mqtt}. */
+    /**
+     * Matches a bridge setting of EMQX 3 or 4 in the raw text, because those files are usually not valid HOCON. EMQX 3
+     * omits the level {@code mqtt}.
+     */
     private static final Pattern BEFORE_EMQX_5 =
             Pattern.compile("(?m)^[ \\t]*bridge\\.(mqtt\\.)?[\\w-]+\\.(address|forwards)[ \\t]*=");
 

@@ -29,19 +29,19 @@ final class HoconAssignments {
     private final StringBuilder consumed = new StringBuilder();
 
     /**
-     * The assignments of lists of blocks, by their full path. Replacing a list of blocks, such as ACL rules, loses them
-     * however its key is written.
+     * The assignments whose value is a list of blocks, such as ACL rules, by their full path. A second assignment
+     * replaces the whole list, so it is reported however its key is written.
      */
     private final Map<String, Assignment> listsOfBlocks = new HashMap<>();
 
-    /** Empty at the end of the text. */
+    /** The current token; empty at the end of the text. */
     private String token = "";
 
     private int line = 1;
 
     /**
-     * Keys count as they are written, so {@code a.b = 2} after <code>a { b = 1 }</code> is not a repetition: that is
-     * how HOCON overrides a value on purpose.
+     * The assignments within one pair of braces. Keys are compared as they are written, so {@code a.b = 2} after
+     * <code>a { b = 1 }</code> is not a repetition: that is how HOCON overrides a value on purpose.
      */
     private static final class Block {
         final Map<String, Block> blocks = new HashMap<>();

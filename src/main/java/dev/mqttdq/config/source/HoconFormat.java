@@ -23,7 +23,10 @@ import java.util.regex.Pattern;
  */
 public final class HoconFormat {
 
-    /** Only the main file is watched, and a text submitted over the network must not read files or open URLs. */
+    /**
+     * Rejects every {@code include}, because only the main file is watched for changes, and a text that is submitted
+     * over the network must not read files or open URLs.
+     */
     private static final ConfigIncluder NO_INCLUDES = (ConfigIncluder) Proxy.newProxyInstance(
             HoconFormat.class.getClassLoader(),
             new Class<?>[] {
@@ -45,8 +48,8 @@ public final class HoconFormat {
     private HoconFormat() {}
 
     /**
-     * HOCON ends lines only at LF, so in a text with CR line ends the first comment would hide all the rest. A text
-     * that has LF line ends keeps its meaning; a final LF, as some tools append, does not count.
+     * Converts CR line ends to LF. HOCON ends lines only at LF, so the first comment would otherwise hide all the rest.
+     * A text that already has LF line ends stays unchanged; a single final LF, as some tools append, does not count.
      */
     public static String withLineFeeds(String text) {
         return text.stripTrailing().indexOf('\n') < 0
@@ -69,7 +72,7 @@ public final class HoconFormat {
             throw new ConfigSyntaxException(
                     line(e) + "must not contain an unresolved ${...} substitution; " + advice(e));
         } catch (ConfigException e) {
-            // The library's own message quotes the text, which may hold secrets.
+            // Do not pass on the library's message, because it quotes the text, which may hold secrets.
             if (BACKSLASH.matcher(String.valueOf(e.getMessage())).find()) {
                 throw new ConfigSyntaxException(line(e)
                         + "must be valid HOCON: a backslash starts an escape; write / or \\\\ inside double quotes");
@@ -79,7 +82,10 @@ public final class HoconFormat {
         }
     }
 
-    /** Names only what looks like a variable, because other text may be part of a password. */
+    /**
+     * The advice for an unresolved substitution. It quotes the name only if that looks like a variable, because other
+     * text may be part of a password.
+     */
     private static String advice(ConfigException.UnresolvedSubstitution failure) {
         Matcher variable = VARIABLE.matcher(String.valueOf(failure.getMessage()));
         return variable.find()

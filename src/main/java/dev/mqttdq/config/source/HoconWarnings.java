@@ -34,7 +34,10 @@ final class HoconWarnings {
         return mistakes;
     }
 
-    /** A password that is cut off fails at the broker, or is weaker than its author thinks. */
+    /**
+     * Reports a value that is not read as written. For a password that is an error and not a warning, because a
+     * password that is cut off fails at the broker, or is weaker than its author thinks.
+     */
     private void report(String key, long line, String problem) {
         if (ConfigFileFormats.isPasswordKey(key)) {
             mistakes.add(new Problem(key + " on line " + line, null, problem));

@@ -10,19 +10,25 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Refuses a text that would exhaust the parser's memory or time. Reads it once, and knows neither HOCON nor YAML. */
+/**
+ * Refuses a text that would exhaust the parser's memory or time. It estimates the cost in a simple scan that works for
+ * both HOCON and YAML, without parsing.
+ */
 final class InputLimits {
 
-    /** The measured peak of the parsers and the binder. */
+    /** The measured peak memory of the parsers and the binder, for each character, separator and word of a text. */
     private static final long CHARACTER_BYTES = 8;
 
     private static final long SEPARATOR_BYTES = 200;
     private static final long WORD_BYTES = 350;
 
-    /** HOCON merges the keys that start alike one by one, which takes quadratic time. */
+    /**
+     * The most keys of a block that may start with the same element. HOCON merges those one by one, which takes
+     * quadratic time.
+     */
     static final int MAX_REPEATED_KEYS = 5_000;
 
-    /** Each dot of a key nests one level deeper. */
+    /** The most dots in a key or value. Each dot of a key nests one level deeper. */
     private static final int MAX_DOTS = 1_000;
 
     private static final Pattern TOKEN = Pattern.compile(
@@ -32,12 +38,15 @@ final class InputLimits {
 
     private InputLimits() {}
 
-    /** The memory for a text. The other half is for the active configuration and for messages. */
+    /**
+     * The memory that parsing a text may use: half of the heap that the service itself does not need. The other half is
+     * for the active configuration and for messages.
+     */
     private static long available(MemoryBudget budget) {
         return Math.max(budget.heapBytes() - MemoryBudget.requiredHeap(0, 0), budget.heapBytes() / 4) / 2;
     }
 
-    /** No text is larger than this, whatever it holds. */
+    /** The maximum size of a text, whatever it holds. */
     static long maxBytes(MemoryBudget budget) {
         return Math.min(RegularFile.MAX_BYTES, available(budget) / CHARACTER_BYTES);
     }

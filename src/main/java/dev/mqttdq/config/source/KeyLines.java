@@ -26,7 +26,7 @@ final class KeyLines {
         return value == null ? 0 : Math.max(0, value.origin().lineNumber());
     }
 
-    /** Parses the text at the first call. */
+    /** Returns a function that finds the line of a path in a YAML text. It parses the text at its first call. */
     static ToIntFunction<List<String>> inYaml(String text) {
         SingletonSupplier<Node> root = SingletonSupplier.of(() -> new Yaml().compose(new StringReader(text)));
         return path -> inYaml(root.obtain(), path);

@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of the last valid configuration file, as unresolved text that only the service's user can read. It stands in
- * only for the same path, so that a mistyped {@code --config} still fails. Thread-safe.
+ * A copy of the last valid configuration file, as unresolved text that only the service's user can read. The service
+ * falls back to it only if the configured path is the same, so that a mistyped {@code --config} still fails.
+ * Thread-safe.
  */
 public final class LastGoodFile {
 
@@ -21,7 +22,7 @@ public final class LastGoodFile {
 
     private record Copy(String path, String text) {}
 
-    /** Writes nothing. */
+    /** Reads the stored copy. It writes nothing. */
     public LastGoodFile(ConfigFile file, Path dataDir) {
         path = file.path().toString();
         location = dataDir.resolve("last-good-file.json");
@@ -33,7 +34,7 @@ public final class LastGoodFile {
         return Optional.ofNullable(copy).map(Copy::text);
     }
 
-    /** The copy is written only when its text changes. */
+    /** When the copy was saved. That is the time of its last change, because an unchanged text is not written again. */
     public Optional<Instant> savedAt() {
         long millis = location.toFile().lastModified();
         return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
@@ -43,7 +44,10 @@ public final class LastGoodFile {
         copy = new Copy(path, text);
     }
 
-    /** An outdated copy is deleted if it cannot be replaced, because its limits and filters could drop messages. */
+    /**
+     * Writes the copy. If that fails, the outdated copy is deleted, because a start with its old limits and filters
+     * could drop messages.
+     */
     public synchronized void save() {
         if (copy != null && !stored.write(copy)) {
             stored.delete();

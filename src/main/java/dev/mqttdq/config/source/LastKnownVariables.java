@@ -33,12 +33,12 @@ public final class LastKnownVariables implements Function<String, @Nullable Stri
         return value;
     }
 
-    /** Null as soon as the file is removed. */
+    /** The present value, without the remembered one. It is null as soon as the secret file is removed. */
     public @Nullable String current(String name) {
         return source.apply(name);
     }
 
-    /** Like {@link #apply}, but does not start to keep the value. */
+    /** Like {@link #apply}, but does not remember the value. */
     public @Nullable String peek(String name) {
         String value = source.apply(name);
         return value == null ? lastValues.get(name) : value;

@@ -24,7 +24,7 @@ public final class SecretFiles {
         return name -> read(name, System::getenv);
     }
 
-    /** A shell that reads an environment file with CRLF line ends leaves the CR in each value. */
+    /** Removes a final CR. A shell that reads an environment file with CRLF line ends leaves one in each value. */
     static String withoutCarriageReturn(String value) {
         return value.endsWith("\r") ? value.substring(0, value.length() - 1) : value;
     }

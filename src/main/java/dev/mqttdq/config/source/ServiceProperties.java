@@ -114,7 +114,10 @@ public record ServiceProperties(
                 .orElse("");
     }
 
-    /** Runs at every reload too, so that a mistake shows before the next restart. */
+    /**
+     * Checks these properties. It runs at every reload too, although they are read only at startup, so that a mistake
+     * shows before the next restart.
+     */
     public static void validate(PropertySources sources, ValidationReport findings) {
         Viewer viewer = bind(sources, findings).viewer();
         if (viewer.username().isEmpty() && !viewer.password().isEmpty()) {
@@ -133,7 +136,8 @@ public record ServiceProperties(
             public @Nullable Object onFailure(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) {
                 ConfigurationProperty property = context.getConfigurationProperty();
-                // "check" may run without the variables of the service.
+                // Tolerate an unresolved placeholder, because the command "check" may run without the variables of the
+                // service.
                 if (property == null || !property.getValue().toString().contains("${")) {
                     findings.refuse(name.toString(), expected(target.getType().toClass()));
                 }

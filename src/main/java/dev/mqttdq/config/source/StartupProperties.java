@@ -17,7 +17,10 @@ import org.springframework.core.env.MapPropertySource;
  */
 public record StartupProperties(Map<String, Object> values) {
 
-    /** The chart has the same pattern, and restarts the pods if any other property changes. */
+    /**
+     * Matches the properties that are hot-reloaded. The Helm chart has the same pattern, and restarts the pods if any
+     * other property changes.
+     */
     static final Pattern HOT_RELOADED = Pattern.compile("^(logging\\.level|mqttdq\\."
             + "(defaults|local|cluster|remotes|bridges|queues|listener|notify|canary|traffic|fleet))\\b");
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Computes an upper bound for the length of a HOCON text before its substitutions are resolved. The library has no
- * limits: a few hundred bytes can expand beyond any heap, or take hours to resolve. For a single use.
+ * limits: a few hundred bytes can expand beyond any heap, or take hours to resolve. An instance checks one text.
  */
 final class Substitutions {
 

@@ -16,8 +16,10 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * YAML 1.1 reads the key {@code 0017} as 15, and {@code no} as false. User names stay as they are written. Other names
- * only get a warning, because stored messages may already be under the converted name. For a single use.
+ * Builds a YAML tree, and finds the keys and passwords that YAML does not read as written. YAML 1.1 reads the key
+ * {@code 0017} as 15, and {@code no} as false. This class keeps user names as they are written. Other names are
+ * converted with a warning, because stored messages may already be under the converted name. An instance parses one
+ * text.
  */
 final class YamlKeys extends SafeConstructor {
 
@@ -52,7 +54,7 @@ final class YamlKeys extends SafeConstructor {
                         == key.getStartMark().getLine()
                 && mapping.getValue().get(index + 1).getValueNode().getTag().equals(Tag.NULL);
         if (isSplit) {
-            // The rest would be shown as an unknown key.
+            // Fail at once. Otherwise the rest of the password would be shown in an error about an unknown key.
             throw new ConfigSyntaxException(place + " ends at a comma; put it in quotes");
         }
     }

@@ -27,7 +27,10 @@ public final class PemFiles {
     private static final Pattern CERTIFICATE_NAME =
             Pattern.compile("(?i)[^.].*\\.(crt|pem|cer|der)|\\p{XDigit}{8}\\.\\d+");
 
-    /** An operator who renames a file to {@code ca.revoked.crt} no longer trusts it. */
+    /**
+     * Matches the names of disabled files and backups. An operator who renames a file to {@code ca.revoked.crt} means
+     * to stop trusting it.
+     */
     private static final Pattern DISABLED_NAME =
             Pattern.compile("(?i)#.*|.*[._-](disabled?|bak|backup|revoked)[._-].*");
 
@@ -100,7 +103,8 @@ public final class PemFiles {
 
     private static List<X509Certificate> trustedIn(Path file) throws IOException {
         String name = String.valueOf(file.getFileName());
-        // Directories of certificates often hold private keys of other users.
+        // An unreadable file is not always an error, because directories of certificates often hold the private keys of
+        // other users.
         boolean isReadable = Files.isRegularFile(file) && Files.isReadable(file);
         String text = isReadable ? new String(RegularFile.read(file), StandardCharsets.UTF_8) : "";
         if (text.contains("BEGIN TRUSTED CERTIFICATE-") && !text.contains("BEGIN CERTIFICATE-")) {
@@ -130,7 +134,7 @@ public final class PemFiles {
 
     /** @throws IllegalStateException if the text has no certificate, or a damaged one */
     public static List<X509Certificate> parse(String text) {
-        // Spring would parse a signing request as a certificate.
+        // Remove signing requests first, because Spring would parse one as a certificate.
         String rest = SIGNING_REQUEST.matcher(text).replaceAll("");
         if (!rest.equals(text) && !rest.contains("CERTIFICATE-")) {
             throw new IllegalStateException(
@@ -171,7 +175,8 @@ public final class PemFiles {
             certificate.verify(authority.getPublicKey());
             return true;
         } catch (GeneralSecurityException e) {
-            // A renewed CA has the same name and another key.
+            // The names can match although the signature does not, because a renewed CA has the same name and another
+            // key.
             return false;
         }
     }

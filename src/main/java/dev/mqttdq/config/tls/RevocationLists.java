@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The certificate revocation lists (CRLs) of the listener. JSSE's own check would refuse every client once a list is
- * outdated, and a site can be offline for weeks. A list can only deny access, and the operator installs it, so it
- * applies even if its signature cannot be verified. Immutable.
+ * The certificate revocation lists (CRLs) of the listener. This class replaces JSSE's own check, which would refuse
+ * every client once a list is outdated, although a site can be offline for weeks. A list applies even if its signature
+ * cannot be verified, because it can only deny access, and the operator has installed it. Immutable.
  */
 public final class RevocationLists {
 
@@ -35,10 +35,16 @@ public final class RevocationLists {
     private static final Pattern LIST =
             Pattern.compile(BEGIN + "(?<base64>[^-]*+)(?<end>-----END X509 CRL-----)?|\\x30[\\x81-\\x84]");
 
-    /** A parsed list takes up to 16 times its size, and the service needs some heap too. */
+    /**
+     * The heap that each byte of the file requires. A parsed list takes up to 16 times its size, and the service needs
+     * some heap too.
+     */
     private static final int HEAP_PER_BYTE = 20;
 
-    /** A renewal holds two lists while traffic flows, so both must fit into half of the heap. */
+    /**
+     * The same for a renewal. It holds the old and the new list while traffic flows, so both must fit into half of the
+     * heap.
+     */
     private static final int HEAP_PER_RENEWED_BYTE = 64;
 
     private final List<X509CRL> lists;
@@ -46,7 +52,10 @@ public final class RevocationLists {
     private final List<X509Certificate> authorities;
     private final byte[] source;
 
-    /** A client need not send an intermediate CA that the listener trusts, so its chain may not show these. */
+    /**
+     * The trusted CAs that are revoked themselves. They are tracked here because a client need not send an intermediate
+     * CA that the listener trusts, so its chain may not show them.
+     */
     private final List<X509Certificate> revokedAuthorities = new ArrayList<>();
 
     /** The new lists fit into the heap, but not beside those in use. */

@@ -62,7 +62,10 @@ public record AccountFiles(Source operators, Source viewers, Predicate<String> i
                 isBuiltIn);
     }
 
-    /** The files that a shell's variables name. Its user name may be a personal one, so none counts as built in. */
+    /**
+     * The files that the variables of a shell name, for the command {@code check}. No name counts as built in, because
+     * the user name in that shell may be a personal account and not the service's operator.
+     */
     public static AccountFiles ofVariables(Function<String, @Nullable String> variables) {
         String operators = variables.apply("MQTT_DQ_OPERATOR_PASSWORD_FILE");
         String viewers = variables.apply("MQTT_DQ_VIEWER_PASSWORD_FILE");

@@ -17,30 +17,39 @@ import java.util.stream.Stream;
  */
 public final class CapacityRules {
 
-    /** A partition holds several files open, and a connection a socket: no heap makes more of them work. */
+    /**
+     * The most partitions, and the most connections. Each holds open files or a socket, so a larger heap would not make
+     * more of them work.
+     */
     private static final long MAX_OBJECTS = 65_535;
 
     /** The live heap of a queue with its broker session and metrics, and its share of one scrape. */
     private static final long QUEUE_BYTES = 64 << 10;
 
-    /** Only the live heap of an idle queue, because refusing a declaration can prevent a start. */
+    /**
+     * The heap that a declared queue is assumed to need. It counts only an idle queue, because an estimate that is too
+     * high would refuse the configuration, which can prevent a start.
+     */
     private static final long DECLARED_QUEUE_BYTES = 32 << 10;
 
-    /** Its lock, its journal, its broker session and one consumer. */
+    /** The file descriptors of one queue: its lock, its journal, its broker session and one consumer. */
     private static final long QUEUE_DESCRIPTORS = 4;
 
-    /** For the JVM, the HTTP ports and open segments. */
+    /** The fewest file descriptors that are reserved for the JVM, the HTTP ports and open segment files. */
     private static final long RESERVED_DESCRIPTORS = 256;
 
-    /** Enough for both HTTP ports under overload. */
+    /** The most file descriptors that are reserved. They are enough for both HTTP ports under overload. */
     private static final long MAX_RESERVED_DESCRIPTORS = 2_048;
 
-    /** The measured peak of an edit, which holds several parsed copies of the file. */
+    /**
+     * The measured peak memory of an edit, for each value and each character of the file. An edit holds several parsed
+     * copies of it.
+     */
     private static final long EDIT_BYTES_PER_VALUE = 1_900;
 
     private static final long EDIT_BYTES_PER_CHARACTER = 8;
 
-    /** In each format, a comma or a line end follows a value. */
+    /** Matches one value, roughly. In each format, a comma or a line end follows a value. */
     private static final Pattern VALUE = Pattern.compile("\\w[^,\\r\\n]*");
 
     private static final String USE_GROUPS = "serve many devices from one queue with group_levels";
@@ -52,7 +61,7 @@ public final class CapacityRules {
         return queueProblem(configuration, queues, MemoryBudget.OF_PROCESS, descriptorLimit());
     }
 
-    /** Negative if there is none. */
+    /** The limit on the open file descriptors of this process; negative if there is none. */
     private static long descriptorLimit() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
             return unix.getMaxFileDescriptorCount();
@@ -69,7 +78,8 @@ public final class CapacityRules {
     static long clientDescriptors(Configuration configuration, int queues, long limit) {
         long reserve = Math.max(RESERVED_DESCRIPTORS, Math.min(limit / 16, MAX_RESERVED_DESCRIPTORS));
         long queuesWithoutConsumers = queues * (QUEUE_DESCRIPTORS - 1);
-        // Idle bridges use less than the estimate, which therefore must not close the listener.
+        // Always leave the clients a quarter. Idle bridges use fewer descriptors than estimated, so the estimate alone
+        // must not lock all clients out.
         return Math.max(limit / 4, limit - reserve - bridgeDescriptors(configuration) - queuesWithoutConsumers);
     }
 
@@ -171,7 +181,8 @@ public final class CapacityRules {
     }
 
     /**
-     * A session is acknowledged in order, so one bridge's delay would fill the in-flight window with the messages of
+     * Refuses {@code queue.commit_interval} for a bridge that shares its source session with another. The messages of a
+     * session are acknowledged in order, so this bridge's delay would fill the in-flight window with the messages of
      * the others.
      */
     private static void checkCommitInterval(

@@ -264,7 +264,10 @@ public final class ConfigurationRules {
         checkReceiving(source);
     }
 
-    /** Several instances share no site ID, so their default prefix is the same at every site. */
+    /**
+     * Requires an explicit {@code clientid_prefix} for subscribing at a remote if the site has several instances. They
+     * share no site ID, so their default prefix would be the same at every site.
+     */
     private void checkCommonPrefix(BrokerSettings source) {
         String key = source.key() + ".clientid_prefix";
         boolean usesPrefix = !source.isLocal() && source.link().clientid() == null;
@@ -440,7 +443,8 @@ public final class ConfigurationRules {
         if (access.passwordFile() != null && !broker.password().isEmpty()) {
             findings.refuse(path + ".password_file", "must not be set together with password");
         }
-        // LikelyMistakes refuses a password for a remote unless ssl.enable is written.
+        // Warn only if plain text was chosen. If a remote with a password has no ssl.enable at all, LikelyMistakes
+        // refuses that.
         boolean isDecided = broker.isLocal() || !configuration.implied().contains(path + ".ssl.enable");
         if (!ssl.enable() && isDecided && broker.sendsPasswordOverNetwork()) {
             findings.warn(path

@@ -104,7 +104,7 @@ public final class CredentialFiles {
         }
     }
 
-    /** Empty if the listener has no password file, or it can be opened. */
+    /** The problem if the listener's password file cannot be opened; empty if it can, or if there is none. */
     public static List<Problem> unreadablePasswordFile(Configuration configuration) {
         CredentialFiles files = new CredentialFiles(configuration);
         files.load(PASSWORD_FILE, configuration.queues().listener().passwordFile(), file -> {
@@ -142,7 +142,7 @@ public final class CredentialFiles {
                                 skipped -> notices.add(
                                         new Notice(Level.WARN, broker.key() + ".ssl.cacertdir: " + skipped))))
                 .ifPresent(authorities::addAll);
-        // Only a handshake shows which of several CAs the server uses, so this is about the last to expire.
+        // Check only the CA that expires last, because only a handshake shows which of several the server uses.
         authorities.stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
                 .ifPresent(last -> warnIfNear(CertificateExpiry.of(broker.key(), Role.CA, last)));

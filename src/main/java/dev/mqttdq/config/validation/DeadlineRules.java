@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Refuses the settings with which a bridge could not prove that a message meets its {@code deadline}. */
 final class DeadlineRules {
 
-    /** Rounding the Message Expiry Interval takes up to two of these seconds. */
+    /** The shortest deadline. Rounding the Message Expiry Interval to whole seconds can use up two of its seconds. */
     private static final Duration SHORTEST = Duration.ofSeconds(5);
 
     private DeadlineRules() {}

@@ -33,7 +33,7 @@ final class EngineRules {
             "session.timeout.ms",
             "transactional.id");
 
-    /** The engine calculates with these. */
+    /** The Kafka client timeouts that the engine uses in its own calculations, and that must therefore be numbers. */
     private static final Set<String> TIMEOUTS = Set.of(
             "default.api.timeout.ms",
             "delivery.timeout.ms",
@@ -106,7 +106,10 @@ final class EngineRules {
         }
     }
 
-    /** The engine derives the timeouts that are not set, so only those that are can contradict each other. */
+    /**
+     * Checks that the configured Kafka timeouts are numbers and fit together. Those that are not set cannot conflict,
+     * because the engine derives them.
+     */
     private static void checkTimeouts(EngineSettings engine, ValidationReport findings) {
         Map<String, Long> millis = new HashMap<>();
         engine.kafka().clientProperties().forEach((key, value) -> {

@@ -45,7 +45,10 @@ public final class ListenerResources {
         return conflicts(configuration.queues().listener(), environment);
     }
 
-    /** The key of each problem is that of an {@link Endpoint}. */
+    /**
+     * Finds the listener's ports that equal an HTTP port or each other. The key of each problem is that of an
+     * {@link Endpoint}.
+     */
     public static List<Problem> conflicts(Listener listener, Environment environment) {
         if (listener.enabled() == Switch.OFF) {
             return List.of();
@@ -71,13 +74,19 @@ public final class ListenerResources {
         return problems;
     }
 
-    /** Only two different IPv4 addresses of single interfaces are known not to overlap. */
+    /**
+     * Whether two bind addresses may share an interface. Only two different IPv4 addresses, neither of them the
+     * wildcard, are known not to.
+     */
     private static boolean mayOverlap(@Nullable String one, @Nullable String other) {
         String single = "[1-9][0-9.]+";
         return one == null || other == null || one.equals(other) || !one.matches(single) || !other.matches(single);
     }
 
-    /** Binds and frees each port, so the listener must be closed. */
+    /**
+     * Finds the listener's ports that cannot be opened. It binds and frees each one, so the listener must not be
+     * running.
+     */
     public static List<Problem> unbindable(Configuration configuration) {
         List<Problem> problems = new ArrayList<>();
         if (opens(configuration)) {

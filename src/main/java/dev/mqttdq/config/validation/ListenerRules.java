@@ -100,7 +100,10 @@ public final class ListenerRules {
         return host.equalsIgnoreCase("localhost") ? "127.0.0.1" : host;
     }
 
-    /** The listener forwards unmatched topics to the local broker. {@link LoopFinder} finds the loops of bridges. */
+    /**
+     * Reports a {@code local.server} that is the listener's own port. The listener forwards unmatched topics to the
+     * local broker, so it could forward them to itself. {@link LoopFinder} finds the loops between bridges.
+     */
     private static void checkOwnPort(Configuration configuration, ValidationReport findings) {
         BrokerSettings local = configuration.local();
         Collection<MessageQueueSettings> queues =
@@ -137,7 +140,10 @@ public final class ListenerRules {
         }
     }
 
-    /** A message that a bridge stores from the listener is not forwarded to the local broker. */
+    /**
+     * Warns of a queue that subscribes at the local broker to topics which a bridge receives from the listener. The
+     * listener does not forward such messages to the local broker, so the queue would miss them.
+     */
     private static void warnOfSource(
             Configuration configuration, MessageQueueSettings queue, ValidationReport findings) {
         FilterLevels topics = new FilterLevels(queue.topicFilter().value());

@@ -34,7 +34,8 @@ public final class LoopFinder {
     /**
      * @param bridges the bridges of the loop, in forwarding order
      * @param topics an example of the topics that loop
-     * @param certain false if rearranged levels may end the loop
+     * @param certain false if a {@code remote_topic} selects single levels, so that a message may stop matching after
+     *     some rounds
      */
     record Loop(List<BridgeSettings> bridges, String topics, boolean certain) {}
 
@@ -82,7 +83,10 @@ public final class LoopFinder {
         }
     }
 
-    /** If a tag may be lost elsewhere, it breaks a loop only between two neighbours. */
+    /**
+     * Whether the next bridge recognizes the site tag of this one and skips its messages. The tag may be lost elsewhere
+     * in a chain, so it counts only between two direct neighbours.
+     */
     private static boolean skipsOutputOf(BridgeSettings bridge, BridgeSettings next) {
         return bridge.needsSiteTagAt(bridge.remote())
                 && next.needsSiteTagAt(next.source())
@@ -108,7 +112,10 @@ public final class LoopFinder {
         }
     }
 
-    /** Patterns forget which levels are equal and how many there are, so a sample topic has to confirm the loop. */
+    /**
+     * Whether a sample topic really goes round the loop many times. That confirmation is needed because a
+     * {@link TopicPattern} does not track which levels are equal, or how many there are.
+     */
     private static boolean circulates(List<Step> round) {
         String topic = round.get(0).topics().toString().replaceAll("[+#]", "x");
         for (int step = 0; step < SAMPLE_ROUNDS * round.size() && topic.length() < TopicFilter.MAX_BYTES; step++) {

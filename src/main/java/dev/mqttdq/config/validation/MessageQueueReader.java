@@ -89,7 +89,8 @@ public final class MessageQueueReader {
         values.keySet().retainAll(staying);
         nullKeys("", tree).filter(key -> !LASTING.contains(key)).forEach(values::remove);
         if (!present.servesDevices()) {
-            // Unchanged defaults must not override those of consumers = devices.
+            // Remove the values that merely equal the general default, because they would override the other defaults
+            // of a patch that sets consumers = devices.
             values.entrySet()
                     .removeIf(entry -> WITH_DEVICE_DEFAULT.contains(entry.getKey())
                             && isDefault(entry.getKey(), entry.getValue()));
@@ -133,7 +134,7 @@ public final class MessageQueueReader {
         return warnings(Settings.QUEUE, values, findings);
     }
 
-    /** The same for the options of all queues. */
+    /** The warnings that a file would get for the way in which these options of all queues are written. */
     public static List<String> warnings(Map<String, ?> options) {
         ValidationReport findings = new ValidationReport();
         return warnings(OPTIONS, uniform(OPTIONS, options, List.of("source"), findings), findings);

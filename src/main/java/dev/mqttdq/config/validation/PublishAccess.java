@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out from the settings whether any device can publish to a bridge or queue. In doubt, one can. */
+/**
+ * Finds out from the settings whether any device can publish to a bridge or queue through the listener. If that is
+ * uncertain, it assumes that one can.
+ */
 public final class PublishAccess {
 
     private PublishAccess() {}
@@ -33,7 +36,7 @@ public final class PublishAccess {
         return obstacleFor(listener, usable.keySet(), filters).map(cause -> cause + unset);
     }
 
-    /** Empty if the bridge has another source. */
+    /** Why no device can publish to this bridge; empty if one can, or if the bridge's source is not the listener. */
     public static Optional<String> obstacle(Configuration configuration, BridgeSettings bridge) {
         return bridge.source().isListener()
                 ? obstacle(
@@ -42,7 +45,8 @@ public final class PublishAccess {
     }
 
     private static Optional<String> obstacleFor(Listener listener, Set<String> accounts, List<TopicFilter> filters) {
-        // A null stands for anonymous clients, and the placeholder for any name in a certificate or password file.
+        // The user names that can log in. A null stands for anonymous clients, and the placeholder for any name in a
+        // certificate or password file.
         List<@Nullable String> users = new ArrayList<>();
         if (listener.acceptsPasswords()) {
             users.addAll(accounts);

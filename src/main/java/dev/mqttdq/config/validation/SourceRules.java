@@ -57,7 +57,8 @@ public final class SourceRules {
                 configuration.queues().options().autoCreate().settings("", new TopicFilter("#"));
         if (template != null) {
             String path = "queues.auto_create." + (template.lastValue() ? "lastvalue" : "regular");
-            // The template exists by default, so local.clientid refuses only the creation of a queue.
+            // Do not check the source "local". The template has it by default, so every configuration with
+            // local.clientid would be refused; instead, the creation of a queue is refused later.
             if (!BrokerSettings.LOCAL.equals(template.sourceName())) {
                 problem(configuration, template, false).ifPresent(rule -> findings.refuse(path + ".source", rule));
             }

@@ -30,11 +30,12 @@ final class TemplateRules {
         template = bridge.remoteTopic();
     }
 
-    /** @param bridge has valid filters */
+    /** @param bridge a bridge whose filters are valid */
     static void check(Configuration configuration, BridgeSettings bridge, String path, ValidationReport findings) {
         boolean isUnsetVariable =
                 VariableReference.nameIn(bridge.remoteTopic().value()).isPresent();
-        // The filters of a receiver match batches, which say nothing about the topics inside.
+        // Skip a bridge that unpacks batches, because its filters match the batches and say nothing about the topics
+        // inside.
         if (bridge.unbatch() || isUnsetVariable || findings.concern(path + ".remote_topic")) {
             return;
         }

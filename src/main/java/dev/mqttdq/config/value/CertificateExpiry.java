@@ -41,8 +41,8 @@ public record CertificateExpiry(String section, Role role, String subject, Insta
     }
 
     /**
-     * True in the last 30 days, but only in the last quarter of the validity, because short-lived certificates are
-     * renewed late.
+     * Whether the expiry is near enough for a warning: within 30 days, and also in the last quarter of the validity
+     * period. The second condition is for short-lived certificates, which are renewed late.
      */
     public boolean isNear(Instant now) {
         Duration quarter = Duration.between(notBefore, notAfter).dividedBy(4);

@@ -21,7 +21,10 @@ public final class ClientPlaceholders {
         return text.contains(USERNAME) || text.contains(CLIENT_ID);
     }
 
-    /** Null if a value is missing, is more than one literal level, or would turn the text into a {@code $…} topic. */
+    /**
+     * Replaces the placeholders with a client's values. Returns null if a value is missing, is not one literal topic
+     * level, or would turn the text into a {@code $…} topic.
+     */
     public static @Nullable String replace(String text, @Nullable String username, String clientId) {
         if (!occurIn(text)) {
             return text;

@@ -12,18 +12,21 @@ public record MemoryBudget(long heapBytes) {
     private static final long MEGABYTE = 1 << 20;
     private static final long LARGEST_MQTT_PACKET = 256 * MEGABYTE - 1;
 
-    /** Lower bounds of the retained heap, so that no configuration that can run is refused. */
+    /**
+     * This and the next two values are lower bounds of the heap that the service, a partition and a connection retain.
+     * They are low, so that no configuration that can run is refused.
+     */
     private static final long SERVICE_BYTES = 24 * MEGABYTE;
 
     private static final long PARTITION_BYTES = 16 << 10;
     private static final long CONNECTION_BYTES = 8 << 10;
 
-    /** Classes, compiled code and thread stacks, as measured on Java 17. */
+    /** The memory outside the heap for classes, compiled code and thread stacks, as measured on Java 17. */
     private static final long NATIVE_BYTES = 160 * MEGABYTE;
 
     /**
-     * An estimate of the whole process with a full heap, for any number of connections. Outgoing messages have a copy
-     * in direct buffers, and with TLS an encrypted one. Large incoming packets are collected on the heap.
+     * An estimate of the memory of the whole process with a full heap, for any number of connections. Outgoing messages
+     * have a copy in direct buffers, and with TLS an encrypted one. Large incoming packets are collected on the heap.
      */
     public long processBytes() {
         return heapBytes + 2 * bufferBytes() + NATIVE_BYTES;
@@ -34,7 +37,10 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes / 8;
     }
 
-    /** A message is copied several times on its way to and from the disk, and several partitions do that at once. */
+    /**
+     * The largest packet that may be received. It is a small part of the heap, because a message is copied several
+     * times on its way to and from the disk, and several partitions do that at once.
+     */
     public long packetBytes() {
         return heapBytes / 24;
     }
@@ -54,7 +60,8 @@ public record MemoryBudget(long heapBytes) {
     }
 
     /**
-     * How many gaps between delivered messages a partition may track for rejected topics; each takes about 72 bytes.
+     * How many gaps a partition may track in its set of delivered offsets. Gaps arise where messages of a rejected
+     * topic stay queued while later ones are delivered. Each takes about 72 bytes.
      */
     public int settlementGaps() {
         return (int) Math.min(500_000, Math.max(50_000, heapBytes / 16 / 72));
@@ -86,7 +93,10 @@ public record MemoryBudget(long heapBytes) {
         return heapBytes / 16;
     }
 
-    /** The smallest heap for this many partitions and connections, with its quarter for buffers. */
+    /**
+     * The smallest heap for this many partitions and connections. It includes the quarter of the heap that message
+     * buffers take.
+     */
     public static long requiredHeap(long partitions, long connections) {
         return (SERVICE_BYTES + partitions * PARTITION_BYTES + connections * CONNECTION_BYTES) * 4 / 3;
     }

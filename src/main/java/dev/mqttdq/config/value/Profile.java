@@ -34,18 +34,21 @@ public enum Profile {
             ".*\\.(emqxsl\\.(com|cn)|emqx\\.cloud|emqxcloud\\.(com|cn))",
             new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 100, 0),
             ".*"),
-    /** Self-hosted, so no host name identifies it, and its size limits are the operator's choice. */
+    /** A self-hosted EMQX. No host name identifies it, and its size limits are the operator's choice. */
     EMQX(
             "(?!)",
             new Limits(Qos.EXACTLY_ONCE, true, true, Integer.MAX_VALUE, 65_535, 65_535, 65_535, 65_535, 100, 0),
             ".*"),
-    /** Only written in a configuration, to turn off the profile of a known host. */
+    /** No profile. A user writes it to turn off the profile that a known host name would select. */
     NONE("(?!)", EMQX.limits, ".*");
 
     /** The messages per second that a client of EMQX Cloud Serverless may publish. */
     public static final int EMQX_SERVERLESS_RATE = 10;
 
-    /** Its maximum payload. On the other plans, the limit depends on the deployment, whose CONNACK announces it. */
+    /**
+     * The maximum payload of EMQX Cloud Serverless. On the other plans, the limit depends on the deployment, whose
+     * CONNACK announces it.
+     */
     public static final int EMQX_SERVERLESS_PAYLOAD = 1 << 20;
 
     /** The part of a topic that AWS does not count: the name of the rule that receives the message. */
@@ -64,13 +67,14 @@ public enum Profile {
     /**
      * @param retained whether messages may be retained
      * @param wills whether a client may have a will
-     * @param payload most bytes
-     * @param topic most bytes
-     * @param levels most levels of a topic
-     * @param keepalive the longest, in seconds
-     * @param inflight most unacknowledged messages of a connection
-     * @param inflightQos2 most open QoS 2 exchanges of a connection; at EMQX, {@code mqtt.max_awaiting_rel}
-     * @param rate most messages of a connection in a second; 0 for no limit
+     * @param payload the maximum size of a payload, in bytes
+     * @param topic the maximum length of a topic, in bytes
+     * @param levels the maximum number of levels of a topic
+     * @param keepalive the longest keep-alive, in seconds
+     * @param inflight the maximum number of unacknowledged messages of a connection
+     * @param inflightQos2 the maximum number of open QoS 2 exchanges of a connection; at EMQX,
+     *     {@code mqtt.max_awaiting_rel}
+     * @param rate the maximum number of messages per second of a connection; 0 for no limit
      */
     public record Limits(
             Qos qos,
@@ -88,12 +92,15 @@ public enum Profile {
         return limits;
     }
 
-    /** Whether it speaks no MQTT 5. */
+    /** Whether the provider supports only versions before MQTT 5. */
     public boolean isBeforeV5() {
         return this == AZURE_IOT_HUB;
     }
 
-    /** Why it hangs up at a message with this topic; empty where it does not. */
+    /**
+     * Why the provider would close the connection on receiving a message with this topic; empty if it accepts the
+     * topic.
+     */
     public Optional<String> refuses(String topic, Limits limits) {
         int bytes = topic.getBytes(StandardCharsets.UTF_8).length;
         int levels = RULE.matcher(topic).replaceFirst("").split("/", -1).length;
@@ -161,7 +168,10 @@ public enum Profile {
         return this != EMQX;
     }
 
-    /** Of EMQX Cloud, only Serverless has no plain port. */
+    /**
+     * Whether the provider accepts only TLS at this host. Among the plans of EMQX Cloud, that is so only for
+     * Serverless.
+     */
     public boolean requiresTls(String host) {
         return this == EMQX_CLOUD ? isEmqxServerless(host) : isHosted();
     }

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** Creates and copies settings records by reflection, so that adding a component changes no other code. */
 public final class Records {
 
-    /** The JDK looks these up again on each call, which would take a third of the time to load a configuration. */
+    /**
+     * Caches the components and the constructor of each record. The JDK looks them up again on each call, which would
+     * take a third of the time to load a configuration.
+     */
     private static final ClassValue<Shape> SHAPES = new ClassValue<>() {
         @Override
         protected Shape computeValue(Class<?> type) {

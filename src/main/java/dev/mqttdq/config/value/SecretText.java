@@ -14,7 +14,7 @@ public final class SecretText {
     /** A mask that is also a valid URL path, so that a masked configuration can be written back. */
     public static final String PATH_MASK = "/" + Secret.MASK;
 
-    /** PEM, PEM in Base64, and DER in Base64. */
+    /** Matches a key or certificate as PEM, as PEM in Base64, or as DER in Base64. */
     private static final Pattern KEY =
             Pattern.compile("-----BEGIN |PRIVATE KEY-----|LS0tLS1CRUdJT|^\\s*M[A-I][A-Za-z0-9+/=\\s]{62}");
 
@@ -25,7 +25,8 @@ public final class SecretText {
             Pattern.compile("(?i)[?&;][^?&;=]{0,64}(token|sig|key|pass|secret|credential)[^?&;=]{0,64}=");
 
     /**
-     * Short words with at most one digit each, such as {@code /mqtt}, {@code /v1/ws} and {@code /$iothub/websocket}.
+     * Matches a path segment that is safe to show: a short word with at most one digit, as in {@code /mqtt},
+     * {@code /v1/ws} and {@code /$iothub/websocket}.
      */
     private static final Pattern PLAIN_SEGMENT = Pattern.compile("[$a-z._-]{0,15}\\d?");
 
@@ -46,12 +47,15 @@ public final class SecretText {
                 : text;
     }
 
-    /** A token in a URL path can have any form, so only a path of plain words is shown. */
+    /**
+     * The URL path, or the mask unless it consists of plain words. A token in a path can have any form, so it cannot be
+     * recognized directly.
+     */
     public static String maskedPath(String path) {
         return Stream.of(path.split("/")).allMatch(PLAIN_SEGMENT.asMatchPredicate()) ? path : PATH_MASK;
     }
 
-    /** An invalid value, which may be a URL or a part of one, without the secrets in its path and query. */
+    /** Masks the secrets in the path and query of an invalid value, which may be a URL or a part of one. */
     public static String maskedUrl(String text) {
         Matcher url = URL_PATH.matcher(text);
         return url.matches()

@@ -26,7 +26,10 @@ public final class TimeSyntax {
     private static final Pattern UNIT = Pattern.compile(
             "(?<=\\d) *+(?:(ms|millis(?:econds?)?)|(d(?:ays?)?|h(?:ours?|rs?)?|m(?:in(?:ute)?s?)?|s(?:ec(?:ond)?s?)?))(?![a-z]) *");
 
-    /** Spring's composite style. Its parser is not used, because the CLI's client commands start without Spring. */
+    /**
+     * Matches Spring's composite duration style, such as {@code 1h30m}. Spring's parser is not used, because the CLI's
+     * client commands start without Spring.
+     */
     private static final Pattern COMPOSITE = Pattern.compile("([+-]?)\\(?\\s?"
             + Stream.of("d", "h", "m", "s", "ms", "us", "ns")
                     .map(unit -> "(?:(\\d+|\\d{0,19}\\.\\d{1,9})" + unit + ")?")
@@ -83,8 +86,8 @@ public final class TimeSyntax {
     /**
      * Parses an ISO 8601 time, a date, which means its start, or a duration, which means an age.
      *
-     * @param zone of a time without an offset and of a date; null if the writer's zone is unknown, which rules those
-     *     out
+     * @param zone the zone for a date, or for a time without an offset. If it is null, because the user's zone is
+     *     unknown, those forms are rejected.
      * @throws IllegalArgumentException with the requirement, as a phrase that follows the name of the option
      */
     public static Instant time(String text, Instant now, @Nullable ZoneId zone) {

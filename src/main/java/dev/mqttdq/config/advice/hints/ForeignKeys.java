@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class ForeignKeys {
 
     /**
-     * @param names without separators, in lower case
+     * @param names a pattern for the names, without separators and in lower case
      * @param meaning a key of the section, or a phrase
      */
     private record Hint(Class<?> section, String names, String meaning) {}
@@ -217,7 +217,7 @@ final class ForeignKeys {
 
     private ForeignKeys() {}
 
-    /** The likeliest first. */
+    /** What an unknown name may mean in this section, the likeliest first. */
     static List<String> meanings(Class<?> section, String name) {
         String plain = NearestName.uniform(name).replace(".", "");
         return ALL.stream()

@@ -27,7 +27,7 @@ public final class Guesses implements Hints {
     @Override
     public String missingValue(String key) {
         if (key.matches(".*\\.(filter_topic|topic_filter)")) {
-            // A bare # leaves the key without a value in YAML.
+            // In YAML, an unquoted # starts a comment, which leaves the key without a value.
             return "; put a # in quotes, or it starts a comment";
         }
         return key.endsWith(".remote") ? "; name one of the remotes, or write remote = local for the local broker" : "";

@@ -113,7 +113,10 @@ final class KeyAdvice {
         return foreign(name::substring);
     }
 
-    /** Such as {@code ssl.port}. The keys of a profile resemble too many others. */
+    /**
+     * Looks up the last part of the name as another program's option, as if it were outside its group, such as
+     * {@code port} in {@code ssl.port}. It skips {@code profile_limits}, whose keys resemble too many others.
+     */
     private Optional<String> foreignInOtherGroup() {
         return group.contains("profile_limits.")
                 ? Optional.empty()
@@ -121,7 +124,8 @@ final class KeyAdvice {
     }
 
     /**
-     * Asks the innermost group first: the switch of a batch is not the switch of its bridge.
+     * Looks the name up among the options of other programs. It tries the innermost group first, because
+     * {@code batch.enabled} does not mean the {@code enable} of the bridge.
      *
      * @param nameIn the name to look up in the group that ends at an index
      */
@@ -189,14 +193,18 @@ final class KeyAdvice {
         return places(own().toList(), one -> isUsual(one) && hasSameName(one));
     }
 
-    /** Such as {@code auth.user}. Another section is no likely place then. */
+    /**
+     * Looks for the setting inside an unknown block, such as {@code user} in {@code auth.user}. It searches only this
+     * section, because another one is no likely place then.
+     */
     private Optional<String> inUnknownBlock() {
         if (!sought.contains(".") || (isWhole() && group.isEmpty())) {
             return Optional.empty();
         }
         String inner = group + sought.substring(sought.indexOf('.') + 1);
         KeyAdvice advice = new KeyAdvice(settings, inner, value);
-        // The switch of an unknown block is not the switch of the whole bridge, which would delete its backlog.
+        // Never suggest "enable" for the switch of an unknown block. That would disable the whole bridge, and set its
+        // backlog aside.
         return inner.matches("(?i).*abled?")
                 ? Optional.empty()
                 : candidate(settings.key(inner))
@@ -222,7 +230,10 @@ final class KeyAdvice {
         return candidates(settings, "").filter(one -> one.key.startsWith(section));
     }
 
-    /** The overrides of a profile repeat the names of more common settings. */
+    /**
+     * False for a key of {@code profile_limits}, unless the user is in that group, because those keys repeat the names
+     * of more common settings.
+     */
     private boolean isUsual(Candidate one) {
         return !one.key.contains("profile_limits.") || group.contains("profile_limits.");
     }
@@ -231,7 +242,7 @@ final class KeyAdvice {
         return settings.typeAt("") == Configuration.class;
     }
 
-    /** Most files have only bridges and remotes. */
+    /** Ranks the settings of bridges and remotes first, because most files have only those sections. */
     private static int rank(Candidate one) {
         return WITH_ITEMS.contains(Settings.section(one.key)) ? 0 : 1;
     }
@@ -240,7 +251,7 @@ final class KeyAdvice {
         return ("." + NearestName.uniform(one.key)).endsWith("." + NearestName.uniform(sought));
     }
 
-    /** Such as {@code retain} for {@code remote_retain}. */
+    /** Whether the unknown name is a shortened form of this key, such as {@code retain} for {@code remote_retain}. */
     private boolean isShortened(Candidate one) {
         List<String> written = List.of(sought.toLowerCase(Locale.ROOT)
                 .replaceFirst("_(secs?|seconds)$", "_s")
@@ -275,7 +286,10 @@ final class KeyAdvice {
                 .map(key -> key.substring(group.length()));
     }
 
-    /** A correctly spelled word is no slip of the finger: {@code max_qos} does not mean {@code max_hops}. */
+    /**
+     * Whether the key has every correctly spelled word of the unknown name. Such a word is no typo: {@code max_qos}
+     * does not mean {@code max_hops}.
+     */
     private boolean hasItsWords(String key) {
         return words(sought)
                 .filter(WORDS::contains)
@@ -334,7 +348,10 @@ final class KeyAdvice {
         return "the Spring property 'mqtt-dq." + key + "'";
     }
 
-    /** Elsewhere, the templates of auto-created queues would only repeat the keys of a declared queue. */
+    /**
+     * All settings of a section, including those of its items. It omits the templates of auto-created queues unless the
+     * unknown key is in one, because they only repeat the keys of a declared queue.
+     */
     private Stream<Candidate> candidates(Settings<?> section, String prefix) {
         return section.byKey().values().stream()
                 .filter(setting -> !setting.key().matches(".*auto_create\\.\\w+\\..*")

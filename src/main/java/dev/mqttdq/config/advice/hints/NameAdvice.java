@@ -54,13 +54,14 @@ final class NameAdvice {
         if (!isOffWhenOmitted(setting) || (isServerName(setting) && text.equals("disable"))) {
             return false;
         }
-        // A site or a client may well be called 1.
+        // Treat 0 and 1 as a switch only for a field name, because a site or a client may well be called 1.
         boolean isDigitAsField = FIELD_NAMES.contains(setting.key()) && text.matches("[01]");
         return isDigitAsField || SWITCH_WORD.matcher(text).matches();
     }
 
     private static boolean isOffWhenOmitted(Setting setting) {
-        // Without its name, an ACL rule applies to all users. Without its address, a port opens on all interfaces.
+        // Never advise omitting these: without its name, an ACL rule applies to all users, and without its address, a
+        // port opens on all interfaces.
         boolean omittingWidensAccess = setting.component().getDeclaringRecord() == MessageQueuesSettings.Rule.class
                 || setting.key().endsWith("address");
         if (omittingWidensAccess || setting.required() || !setting.byDefault().isEmpty()) {

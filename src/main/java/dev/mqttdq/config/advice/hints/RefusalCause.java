@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds why a value was refused if its type's requirement would not show it: a repair of that one fault makes the value
- * valid.
+ * Explains why a value was refused, in cases where the requirement of its type would not show it. It reports a fault,
+ * such as a stray space, if removing that one fault makes the value valid.
  */
 final class RefusalCause {
 
@@ -24,7 +24,7 @@ final class RefusalCause {
     private static final Pattern QUOTES = Pattern.compile("^[\"'“”‘’„]|[\"'“”‘’]$");
     private static final Pattern DIGIT_SEPARATOR = Pattern.compile("(?<=\\d)[,._' ](?=\\d{3}(?!\\d))");
 
-    /** Any scheme, also with too few slashes. A URL with credentials has an error of its own. */
+    /** Matches a URL with any scheme, also with too few slashes. A URL with credentials has an error of its own. */
     private static final Pattern URL = Pattern.compile("[A-Za-z][\\w+.-]*:/[^@]*");
 
     /** What other programs accept for no limit. */
@@ -36,7 +36,10 @@ final class RefusalCause {
     private static final Set<SettingType.Kind> NUMERIC =
             Set.of(SettingType.Kind.INTEGER, SettingType.Kind.RATE, SettingType.Kind.SIZE, SettingType.Kind.DURATION);
 
-    /** Listed by name, because elsewhere 0 means the opposite: {@code dead_letter_bytes = 0} keeps nothing. */
+    /**
+     * The settings for which 0 means no limit. They are listed by name, because elsewhere 0 means the opposite:
+     * {@code dead_letter_bytes = 0} keeps nothing.
+     */
     private static final Pattern UNLIMITED_AT_ZERO = Pattern.compile(
             "(.*\\.)?(max_age|deadline|max_hops|max_publish_rate|max_bytes_per_second|max_connects_per_minute|hang_up_timeout_s|ack_timeout)");
 
@@ -54,7 +57,7 @@ final class RefusalCause {
             Map.entry("(?i)\\{S?SHA[-\\d]*}", "a plain SHA digest is not supported"),
             Map.entry("(?i)\\$?pbkdf2", "this notation of PBKDF2 is not supported"));
 
-    /** This length exceeds any value that these repairs are meant for. */
+    /** Longer values are not examined. No value that these repairs are meant for is that long. */
     private static final int LONGEST = 1_000;
 
     private RefusalCause() {}

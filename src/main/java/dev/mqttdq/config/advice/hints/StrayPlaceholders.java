@@ -39,7 +39,10 @@ final class StrayPlaceholders {
     /** Matches the environment prefixes of Log4j, Terraform and PowerShell. */
     private static final Pattern ENV_NAMESPACE = Pattern.compile("(?i)(?<=\\$|\\$\\{)env[:.](?=[a-z_])");
 
-    /** Forms that would be too frequent in a random password or a regular expression. */
+    /**
+     * Matches further forms of placeholders. It is not applied to passwords and key expressions, in which these forms
+     * would occur by chance too often.
+     */
     private static final Pattern LOOSE = Pattern.compile(
             "(?<![$])\\{ *([A-Za-z_][\\w.-]{0,99}) *}|<([A-Za-z_][\\w.-]{0,99})>|%([A-Za-z_]\\w{2,99})%|%([hucn])\\b"
                     + "|\\$[{(\\[]? *([A-Za-z_]\\w{0,99})}?"
@@ -48,7 +51,7 @@ final class StrayPlaceholders {
 
     private static final Pattern BARE_VARIABLE = Pattern.compile("\\b(EMQXDQ_\\w{1,99})");
 
-    /** The topic levels of brokers and cloud providers. */
+    /** Matches the levels with a {@code $} that brokers and cloud providers define, which are not placeholders. */
     private static final Pattern RESERVED_LEVEL = Pattern.compile(
             "\\$(SYS|CONTROL|EDC|sys|share|queue|q|stream|delayed|exclusive|oshare|local|events|file|aws|iothub|edgehub|dps|az|rid|version|oc|thing|sparkplug"
                     + "|stats|fw|implementation|broadcast|alert|log)");
@@ -117,7 +120,10 @@ final class StrayPlaceholders {
                 .replace(SitePlaceholders.SITE_ID, "x"));
     }
 
-    /** A mounted secret is a file that is named like its variable. */
+    /**
+     * Removes a final {@code EMQXDQ_…} from a path. It is no stray variable, because a mounted secret is a file with
+     * the name of its variable.
+     */
     private static String withoutSecretFileName(Setting setting, String text) {
         return setting.component().getType() == Path.class ? text.replaceFirst("/EMQXDQ_\\w+$", "/") : text;
     }
@@ -200,7 +206,10 @@ final class StrayPlaceholders {
         return "write \"${%s}\" as the whole value, and set that environment variable".formatted(variable);
     }
 
-    /** A name in a topic usually stands for something in each message, which no environment variable can supply. */
+    /**
+     * The advice for a placeholder in a topic. It suggests no environment variable, because such a name usually stands
+     * for something that differs for each message.
+     */
     private static String adviceInTopic(Setting setting, String name) {
         if (isTemplate(setting)) {
             return TemplateAdvice.insteadOf(name);

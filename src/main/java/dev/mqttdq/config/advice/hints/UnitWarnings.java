@@ -99,7 +99,10 @@ final class UnitWarnings {
         return hasFraction ? Optional.of("it must be whole " + unitName(setting)) : Optional.empty();
     }
 
-    /** Only for integers: the requirement of a duration already states its maximum. */
+    /**
+     * A phrase that states the maximum of an integer setting. It is empty for other types, because the requirement of a
+     * duration already states its maximum.
+     */
     private static Optional<String> maximum(Setting setting) {
         if (type(setting).kind() != SettingType.Kind.INTEGER) {
             return Optional.empty();
@@ -142,14 +145,18 @@ final class UnitWarnings {
     }
 
     private static boolean looksLikeSeconds(Setting setting, long number, Duration usual) {
-        // Whole seconds are what the API returns, unless the number is rounder as seconds, as 2592000 is for 30 days.
+        // A multiple of 1000 is taken to be milliseconds, as the API returns them, unless the number is rounder as
+        // seconds, as 2592000 is for 30 days.
         boolean evidentlyMillis = number % 1_000 == 0 && (number % DAY_SECONDS != 0 || number % MINUTE_MILLIS == 0);
         boolean nearShortDefault =
                 !usual.isZero() && usual.toMillis() < MINUTE_MILLIS && number * 10 >= usual.toMillis();
         return !evidentlyMillis && !nearShortDefault && type(setting).accepts(number + "s");
     }
 
-    /** Storage and packet limits are megabytes. Rates and batches can be a few kilobytes. */
+    /**
+     * The largest number without a unit that gets a warning. Storage and packet limits are normally megabytes, whereas
+     * rates and batches can be a few kilobytes.
+     */
     private static long largestImplausibleSize(Setting setting) {
         return setting.byDefault().matches("0|\\d+KB") ? 512 : 10_240;
     }
