@@ -71,7 +71,7 @@ final class Bridge implements RunningUnit {
     private final SerialLoop ingressLoop;
     private final SourceAdapter ingress;
 
-    /** Null if the source is the listener. */
+    /** Forwards the source's retained messages again; null if the source is the listener. */
     private final @Nullable RetainedRestore restore;
 
     private final InboundFlow inbound;
@@ -81,7 +81,9 @@ final class Bridge implements RunningUnit {
     /** Null unless the bridge receives batches. */
     private final @Nullable Unbatcher unbatcher;
 
-    /** The stream ID of each present partition; empty unless the bridge sends batches. */
+    /**
+     * The ID of the stream that each current partition forms on a batched link; empty unless the bridge sends batches.
+     */
     private final List<String> streams;
 
     /** Null unless the bridge keeps its delivered messages. */
@@ -225,7 +227,8 @@ final class Bridge implements RunningUnit {
         }
         counters.clearOwnWarnings();
         if (unbatcher != null) {
-            // The listener has no subscriptions for receipts, and its PUBACK proves as much.
+            // Send no receipts through the listener. It has no subscriptions for them, and its PUBACK already proves
+            // that a batch is stored.
             unbatcher.listenOnly(
                     settings.batch().listenOnly() || settings.source().isListener());
             unbatcher.follow(ingress.move());
@@ -249,10 +252,10 @@ final class Bridge implements RunningUnit {
         }
     }
 
-    /** Deletes the oldest generation of partitions when it is empty. */
+    /** Deletes the oldest earlier generation of partitions once it is empty (see {@link BridgePartitions}). */
     private void watchSurplus() {
         if (partitions.hasSurplus()) {
-            // Deleting files blocks.
+            // Run the deletion on another thread, because deleting files blocks.
             Runnable retire = () -> context.blockingTasks().execute(this::retireSurplus);
             ingressLoop.schedule(
                     SURPLUS_CHECK, () -> ingressLoop.pollUntil(partitions::isSurplusEmpty, SURPLUS_CHECK, retire));
@@ -321,7 +324,7 @@ final class Bridge implements RunningUnit {
         ingress.leave();
     }
 
-    /** Subscribes again after {@link #leave}. */
+    /** Subscribes at the source again after {@link #leave} has ended the subscription for a scale-down. */
     void stay() {
         ingress.stay();
     }
@@ -365,7 +368,8 @@ final class Bridge implements RunningUnit {
                 replays.stop();
             }
             if (!currentSettings.queue().storeQos0()) {
-                // QoS 0 messages would be dropped once the connectors have stopped.
+                // Store what has arrived while the connectors still run. Without store_qos0, the QoS 0 messages among
+                // it would be dropped once the connectors have stopped.
                 inbound.drain();
             }
             try {
@@ -412,7 +416,8 @@ final class Bridge implements RunningUnit {
             if (unbatcher != null && letter.reason() == DropReason.INVALID_BATCH) {
                 unbatcher.resend(letter.message(), listener);
             } else if (letter.reason() == DropReason.CLOCK_STEP) {
-                // With its old stamp, it would expire again.
+                // Give it a new arrival time. It expired through a step of the clock, and with its old time it would
+                // expire again.
                 append(letter.arrivingNow(context.messageClock()), Origin.Resent.KEY, listener);
             } else {
                 append(letter.message(), Origin.Resent.KEY, listener);
@@ -495,7 +500,10 @@ final class Bridge implements RunningUnit {
                 partition.broken());
     }
 
-    /** Counts the messages that were dispatched to a connector, and whose settlement is not on disk yet. */
+    /**
+     * Counts the messages that a connector has read from its partitions, and whose delivery or drop is not recorded on
+     * disk yet.
+     */
     private static long dispatched(int connector, int poolSize, List<List<PartitionSnapshot>> generations) {
         return generations.stream()
                 .flatMapToLong(partitions -> IntStream.range(0, partitions.size())

@@ -19,7 +19,8 @@ import java.util.function.LongSupplier;
  * The dependencies that all bridges of this instance share.
  *
  * @param sessions the stored record of broker sessions
- * @param mayPurge whether the configuration is complete, so that a disabled bridge is certain to be unwanted
+ * @param mayPurge whether all sources of the configuration have been read, so that a disabled bridge is certain to be
+ *     unwanted and its queue may be set aside
  * @param nanoTime a monotonic clock
  * @param messageClock the time base of message ages, which ignores clock steps
  * @param systemClock for the times that the status shows
@@ -40,7 +41,7 @@ record BridgeContext(
         Executor blockingTasks,
         InstantSource systemClock) {
 
-    /** Of the bridge's volume; empty if the engine has none. */
+    /** The free space of the bridge's volume; empty with the Kafka engine, which has no volume. */
     OptionalLong freeBytes(BridgeSettings bridge) {
         BridgeLogs logs = engine.bridgeLogs();
         return engine.logs().isRemote() ? OptionalLong.empty() : OptionalLong.of(logs.freeBytes(logs.root(bridge)));

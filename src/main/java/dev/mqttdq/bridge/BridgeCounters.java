@@ -120,7 +120,10 @@ final class BridgeCounters {
         return source;
     }
 
-    /** Shows an error that has ended one of the bridge's tasks, and that its loop has logged. */
+    /**
+     * Raises a warning for an error that has ended one of the bridge's tasks. The task's event loop has already logged
+     * it.
+     */
     void taskFailed(Error error) {
         source.registry()
                 .raise(
@@ -137,7 +140,7 @@ final class BridgeCounters {
         publishRate.reset();
     }
 
-    /** The settings that are read for each message have changed. */
+    /** Resets the warnings that depend on a setting which has changed without a rebuild. */
     void reconfigure(BridgeSettings before, BridgeSettings next) {
         if (!Objects.equals(before.arrival(), next.arrival())) {
             arrivalFields.reset();
@@ -156,13 +159,18 @@ final class BridgeCounters {
         long packets = settings.batch().isEnabled()
                 ? Objects.requireNonNull(batches.get()).sent()
                 : queue.publish();
-        // A queue at its size or age limit no longer grows, but its drops do.
+        // Add the drops to the backlog, because a queue at its size or age limit stops growing although the input is
+        // too fast.
         long tooLate = queue.drop(DropReason::isOfAge);
         long excess = queued() + queue.drop(DropReason.OVERFLOW) + tooLate;
         publishRate.sampleLimit(settings.maxPublishRate(), flow.bottleneck() == Bottleneck.RATE_LIMIT, packets, excess);
     }
 
-    /** @param deadlineNanos of a scale-down; empty once that is cancelled */
+    /**
+     * Sets the time by which the backlog must be delivered, so that the automatic rate limit can rise to meet it.
+     *
+     * @param deadlineNanos the deadline of a scale-down; empty once that is cancelled
+     */
     void drainBy(OptionalLong deadlineNanos) {
         drainDeadline = deadlineNanos;
     }
@@ -214,7 +222,11 @@ final class BridgeCounters {
         }
     }
 
-    /** @param settings the current ones */
+    /**
+     * Collects what the bridge's connectors need, with callbacks that update these counters.
+     *
+     * @param settings supplies the current settings
+     */
     SendingContext sending(
             Supplier<BridgeSettings> settings,
             DeadLetters deadLetters,
@@ -253,28 +265,38 @@ final class BridgeCounters {
         batchWatch.observe(more);
     }
 
-    /** The unsettled messages, according to the counters. */
+    /** The number of messages that are neither delivered nor dropped, according to the counters. */
     long queued() {
         return queue.enqueue() - queue.dequeue();
     }
 
     /**
-     * @param messages those that are in the queues which the bridge has set aside
-     * @param dropped those that have given way on a full volume since the last call
+     * Updates the figures of the queues that were <i>set aside</i>: renamed and left undelivered when the bridge was
+     * disabled.
+     *
+     * @param messages the number of messages in those queues
+     * @param dropped the number that were dropped from them since the last call, because their volume was nearly full
      */
     void updateSetAside(long messages, long dropped) {
         setAside = messages;
-        // They left the counters when they were set aside, so they enter again, like messages found at a start.
+        // These messages left the counters when they were set aside. Count them as enqueued again, like messages found
+        // at a start, so that their drops balance.
         queue.enqueued(dropped);
         queue.settled(Settlement.dropped(DropReason.OVERFLOW), dropped);
     }
 
-    /** The bridge has a new queue, so no earlier process has sent any of its messages. */
+    /**
+     * Notes that the bridge has a new queue, so that {@link RetainedOrder} knows every retained message that was ever
+     * sent from it.
+     */
     void startedEmpty() {
         retainedOrder.setComplete(true);
     }
 
-    /** The bridge takes over messages of another one, and does not know what that has sent since. */
+    /**
+     * Notes that the bridge takes over the messages of another one. {@link RetainedOrder} does not know which retained
+     * messages that bridge has sent since.
+     */
     void adoptedForeignQueue() {
         retainedOrder.setComplete(false);
     }
@@ -332,7 +354,7 @@ final class BridgeCounters {
         retainedOrder.setComplete(false);
     }
 
-    /** The bridge is no longer configured. */
+    /** Unregisters the meters, because the bridge was removed from the configuration. */
     void remove() {
         registry.remove(enqueue);
         registry.remove(publish);

@@ -51,10 +51,11 @@ import org.slf4j.LoggerFactory;
  * Runs the configured bridges. A change rebuilds only those whose settings differ; the others keep their connections
  * and counters.
  *
- * <p>The backlog stays on disk during a rebuild, and the broker session holds new messages. A stock broker holds no
- * QoS 0 message, so a change that concerns only the destination keeps the source connected. A disabled bridge's
- * queue is set aside. A removed one leaves an orphaned queue, which it takes back if it is added again. Changes run on
- * the thread {@code bridge-manager}.
+ * <p>The backlog stays on disk during a rebuild, and the broker session holds new messages. A stock broker holds no QoS
+ * 0 message, so a change that concerns only the destination keeps the source connected. A removed bridge leaves an
+ * <i>orphaned queue</i>, which nothing delivers, and takes it back if it is added again. A disabled bridge's queue is
+ * <i>set aside</i>: it becomes an orphan under another name, so that the bridge starts empty when it is enabled.
+ * Changes run on the thread {@code bridge-manager}.
  */
 final class BridgeManager extends LifecycleManager<ManagedBridge> implements BridgeOperations {
 
@@ -66,7 +67,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final TopicMoves moves;
     private final MonthlyTraffic traffic;
 
-    /** Of the reserved candidate. Belongs to the configuration's thread. */
+    /**
+     * The warnings about the topic edits of the configuration that {@link #reserve} last received. Only the
+     * configuration thread uses it.
+     */
     private List<String> editWarnings = List.of();
 
     /** The {@code renamed_from} of removed bridges, by their name. */
@@ -112,7 +116,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     @Override
     public void finishBy(long deadlineNanos) {
-        // With shared storage, a drain sends nothing: the next owner continues.
+        // With the Kafka engine, a scale-down delivers no backlog, because the next owner continues with it.
         if (!remains().isEmpty()) {
             all().values().forEach(bridge -> bridge.finishBy(deadlineNanos));
         }
@@ -128,7 +132,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         List<ManagedBridge> removed =
                 named(diff.bridges(ConfigurationDiff.Kind.REMOVED)).toList();
         all().values().removeAll(removed);
-        // All old connections close before a new one opens, or a shared one would alternate between the settings.
+        // Close all old connections before opening a new one. Otherwise a connection that several bridges share would
+        // alternate between the old and the new settings.
         List<ManagedBridge> redirected = stopOutbound(
                 named(diff.bridges(ConfigurationDiff.Kind.OUTBOUND_ONLY)).toList());
         List<ManagedBridge> replaced = named(diff.bridges().keySet())
@@ -188,7 +193,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 wanted.putIfAbsent(orphan.bridge(), new Wanted(orphan.bridge(), orphan.directory(), session));
             }
         }
-        // Read before the names, because another instance may set a queue aside meanwhile.
+        // Check this before listing the set-aside queues, because another instance may set a queue aside in between.
         for (ManagedBridge bridge : all().values()) {
             if (!brokers.isEmpty() && bridge.awaitsSettingAside()) {
                 sessions.addAll(sessionsOf(bridge.name(), brokers));
@@ -210,7 +215,8 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     /**
-     * The session of a bridge that is still disabled belongs in the newest queue that it has set aside.
+     * Lists the queues that disabled bridges have set aside. If such a bridge still has a session at its source, that
+     * session is to be drained into its newest queue.
      *
      * @param sessions receives those sessions
      */
@@ -255,8 +261,9 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     /**
-     * A renamed bridge claims its session before it adopts its queue. If it is removed in between, the session must be
-     * drained into the queue of the former name, or it would be ended with its messages.
+     * Returns the session of a renamed bridge to its former name if the bridge was removed in the middle of the rename.
+     * It claims the session before it adopts the queue, so the session would otherwise have no queue to be drained
+     * into, and would be ended with its messages.
      */
     private void undoUnfinishedRenames(List<OrphanQueue> removed, List<BrokerSettings> brokers) {
         Set<String> orphaned = removed.stream().map(OrphanQueue::bridge).collect(Collectors.toSet());
@@ -268,7 +275,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         });
     }
 
-    /** Shared connections, byte rates and priorities are coordinated within one process. */
+    /**
+     * Whether the bridge must run in the same process as other bridges, because they share a connection, a byte rate or
+     * priorities, which are coordinated only within one process.
+     */
     private boolean isCoupled(BridgeSettings bridge) {
         BrokerSettings remote = bridge.remote();
         return remote.connections() > 0
@@ -307,7 +317,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return super.hasWork() || copies.isNeeded();
     }
 
-    /** Lets the kept messages of orphans expire, except for those that a renamed bridge adopts. */
+    /**
+     * Lets the copies of delivered messages in orphaned queues expire, except in the queues that a renamed bridge
+     * adopts.
+     */
     @Override
     protected boolean tidy() {
         if (!context.mayPurge().getAsBoolean() || !isAgreed() || !copies.isNeeded()) {
@@ -435,7 +448,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return context.engine().bridgeLogs().orphans(inUse());
     }
 
-    /** Reads no volume, because one that hangs must not delay a change of the configuration. */
+    /**
+     * Whether a queue of this name exists. It reads no volume, because one that hangs must not delay a change of the
+     * configuration.
+     */
     @Override
     public boolean hasOrphan(String name) {
         return context.engine().bridgeLogs().names().contains(name);
@@ -503,7 +519,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return found;
     }
 
-    /** Runs on the manager's thread, so that no bridge can adopt them meanwhile. */
+    /**
+     * Applies an action to the directory of each orphaned queue. It runs on the manager's thread, so that no bridge can
+     * adopt one meanwhile.
+     */
     private void forOrphans(List<OrphanQueue> orphans, Consumer<LogId> action) {
         change(() -> {
             if (!isAgreed()) {
@@ -512,7 +531,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                         "the bridge may still be configured at another instance; retry when all have the same configuration");
             }
             copies.stop();
-            // Opens again what is closed for the action.
+            // Afterwards, reopen the orphaned queues and copies that are closed for the action.
             reconcileSoon();
             List<LogId> inUse = inUse();
             orphans.stream()

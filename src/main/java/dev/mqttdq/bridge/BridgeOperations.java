@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The bridges of this instance, and the operator actions that do not change the configuration. Thread-safe. Each call
  * returns when it has taken effect, and throws {@link UnknownBridgeException} if no enabled bridge or orphaned queue
- * has the name.
+ * (one that a removed or disabled bridge has left) has the name.
  */
 public interface BridgeOperations {
 
@@ -34,7 +34,10 @@ public interface BridgeOperations {
     /** The configured bridges that are missing from the reports of all nodes. */
     List<BridgeSnapshot> allExcept(Set<String> reported);
 
-    /** The unit of an enabled or orphaned bridge. */
+    /**
+     * The root log of an enabled bridge or an orphaned queue, by which the storage engine identifies it and finds its
+     * owner.
+     */
     Optional<LogId> unit(String bridge);
 
     /**
@@ -46,7 +49,10 @@ public interface BridgeOperations {
     /** Ends a pause, subscribes again after {@link ScaleDown#drain}, and includes a {@link #retry}. */
     void resume(String bridge);
 
-    /** Ends the back-off of the connections to the bridge's source and remote. The limits against bans still apply. */
+    /**
+     * Ends the back-off of the connections to the bridge's source and remote, so that they reconnect at once. The
+     * limits on connection attempts that prevent a ban still apply.
+     */
     void retry(String bridge);
 
     /** Tracks a test message that is about to pass through a bridge, instead of any earlier one. */

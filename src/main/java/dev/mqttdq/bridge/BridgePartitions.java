@@ -40,8 +40,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * The open partitions of a bridge. New messages go to the current generation; earlier generations come first on each
- * topic ({@link BridgeLogs.Layout}). Thread-safe.
+ * The open partitions of a bridge. Each change of their number starts a new <i>generation</i> of partitions. New
+ * messages go to the current generation. The earlier ones, called the <i>surplus</i>, are drained and then deleted, and
+ * their messages are sent first on each topic ({@link BridgeLogs.Layout}). Thread-safe.
  */
 final class BridgePartitions {
 
@@ -59,7 +60,7 @@ final class BridgePartitions {
     private final Waiter waiter;
     private @Nullable RuntimeException failure;
 
-    /** Null unless {@code queue.keep_delivered} is set. */
+    /** The partition with the copies of delivered messages; null unless {@code queue.keep_delivered} is set. */
     private @Nullable PartitionQueue delivered;
 
     private BridgePartitions(LogStore logs, Waiter waiter, DeadLetters deadLetters) {
@@ -79,8 +80,8 @@ final class BridgePartitions {
     }
 
     /**
-     * Opens with the first dead letter. It has separate counters, because the bridge has already counted a dead letter
-     * as dropped.
+     * Creates the dead letters of a bridge. Their partition is opened only if it exists, or when the first one arrives.
+     * It has separate counters, because the bridge has already counted each dead letter as dropped.
      */
     private static DeadLetters deadLetters(
             String bridge, LogId log, long maxBytes, boolean automatic, BridgeContext context) {
@@ -102,8 +103,8 @@ final class BridgePartitions {
     }
 
     /**
-     * An earlier generation receives nothing and has no size limit. The limit is per partition, so it would otherwise
-     * cut a backlog when it is divided among more partitions.
+     * The settings of a partition. One of an earlier generation receives nothing and has no size limit. The limit is
+     * per partition, so lowering it while raising the number of partitions would otherwise cut the existing backlog.
      */
     private static PartitionSettings partitionSettings(BridgeSettings settings, boolean current) {
         return current
@@ -166,7 +167,8 @@ final class BridgePartitions {
     }
 
     /**
-     * Opens an orphaned queue without limits, as {@link #open} does. Its copies stay closed.
+     * Opens an orphaned queue, which a removed or disabled bridge has left, like {@link #open} but without limits. Its
+     * copies of delivered messages stay closed.
      *
      * @param givesWay whether it drops messages when its volume is nearly full
      */
@@ -207,7 +209,8 @@ final class BridgePartitions {
     }
 
     /**
-     * A failure to open the delivered messages does not stop the bridge, because delivery matters more than a replay.
+     * Opens the copies of delivered messages, or deletes them if the bridge keeps none. A failure does not stop the
+     * bridge, because delivery matters more than a replay.
      */
     private CompletableFuture<?> openDelivered(BridgeSettings settings, LogId log, Opener opener) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(null);
@@ -263,7 +266,7 @@ final class BridgePartitions {
         return failure == null;
     }
 
-    /** Whether a count may be too low. */
+    /** Whether any partition is unusable, so that its messages may be missing from a count. */
     boolean isAnyBroken() {
         return allSnapshots().anyMatch(PartitionSnapshot::broken);
     }
@@ -336,7 +339,11 @@ final class BridgePartitions {
         return new StoredMessages(all().toList());
     }
 
-    /** @param tests creates one test for each partition */
+    /**
+     * Makes each partition drop the messages that a test finds outdated when their turn comes.
+     *
+     * @param tests creates one test for each partition
+     */
     synchronized void dropOutdated(Supplier<Predicate<StoredMessage>> tests) {
         all().forEach(queue -> queue.dropOutdated(tests.get()));
     }

@@ -38,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configured bridge, running or not. Its queue is opened if it is enabled, and set aside otherwise. Its counters
- * survive rebuilds. Belongs to the thread {@code bridge-manager}; any thread may read its state.
+ * A configured bridge, running or not. If it is enabled, its queue is opened. Otherwise the queue is <i>set aside</i>:
+ * it is renamed and left undelivered, as an orphan. Its counters survive rebuilds. Belongs to the thread
+ * {@code bridge-manager}; any thread may read its state.
  */
 final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
@@ -64,7 +65,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     /**
      * @param configuration contains this bridge, as does every later one
      * @param ending whether a previous user of a directory is still stopping
-     * @param coupled whether a bridge depends on others in the same process
+     * @param coupled whether a bridge must run in the same process as others, because they share a connection or a
+     *     limit
      */
     ManagedBridge(
             String name,
@@ -84,7 +86,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         directory = ownDirectory();
         pause = pauseOf(name, context.engine());
         storedCounters = new StoredCounters(context.engine().catalog(), directory, counters.queue());
-        // Status messages connect before any bridge runs.
+        // Restore the brokers' known connection limits already here, because the connections for status messages open
+        // before any bridge runs.
         restoreConnectionLimits();
     }
 
@@ -193,7 +196,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         return coupled.test(settings());
     }
 
-    /** Whether this instance reports it: as its owner, or because it has none. */
+    /** Whether this instance includes the bridge in its status: because it is the owner, or because no instance is. */
     boolean isReportedHere() {
         return isOwned() || ownership().owner(directory) == null || ownership().isLocal(directory);
     }
@@ -386,7 +389,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
         }
         if (isSetAsideByAnotherBridge(former)) {
-            // That bridge may have sent newer retained messages. Only a bridge with a queue adopts logs as recovered.
+            // The bridge that set this queue aside is running again, and may have sent newer retained messages. Create
+            // our own queue first, because adopted partitions are marked as recovered only if there is one.
             context.engine().bridgeLogs().prepare(directory, settings().bufferPoolSize());
             counters.adoptedForeignQueue();
         }
@@ -394,7 +398,10 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         log.info("{}: took over the backlog of renamed bridge '{}'", this, former);
     }
 
-    /** Also ends a pause under its former name, which it would otherwise take over when it opens. */
+    /**
+     * Ends the pause. It also ends a pause under the bridge's former name, which the bridge would otherwise take over
+     * when it opens.
+     */
     void resume() {
         pause(null);
         String former = settings().renamedFrom();
@@ -403,7 +410,10 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         }
     }
 
-    /** A renamed bridge stays paused. One that has a queue of its own only recovers messages, and keeps running. */
+    /**
+     * Moves a pause from the former name to this bridge, so that a renamed bridge stays paused. A bridge that already
+     * has a queue of its own is not renamed but only recovers messages, so it keeps running.
+     */
     private void takeOverPause(StoredPause former) {
         Pause paused = former.get();
         if (paused != null) {
@@ -423,7 +433,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     @Override
     protected Bridge run(BridgePartitions open) {
         open.requireAllOpen();
-        // With a shared catalog, another instance may have found one since.
+        // With a shared catalog, another instance may have recorded a connection limit since this object was created.
         restoreConnectionLimits();
         String node = configuration.cluster().enabled() ? configuration.nodeName() : null;
         long gapMillis = missingCopies.starting(settings(), open.delivered() != null);
@@ -458,7 +468,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         } else {
             logs.delete(directory);
         }
-        // The Kafka engine deletes the documents of a unit that leaves its name.
+        // Store the pause again, because the Kafka engine deletes a bridge's documents when its queue is renamed.
         if (paused != null && pause.get() == null) {
             pause.set(paused);
         }
@@ -479,7 +489,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.FULL
                     && context.engine().bridgeLogs().holdsQueue(directory)) {
-                // The rename needs a little room, which this queue may be the only one to make.
+                // The rename needs a little free space. Open the queue under its present name, so that it can drop
+                // messages: it may be the only one that can make room.
                 orphans.openInPlace(name, directory);
             }
             throw e;

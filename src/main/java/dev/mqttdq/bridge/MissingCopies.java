@@ -5,8 +5,9 @@ import dev.mqttdq.store.LogId;
 import dev.mqttdq.store.engine.BridgeLogs;
 
 /**
- * Notes when a bridge's kept messages begin later than its deliveries: keeping was off, or the queue was purged. A
- * replay must not report an earlier period as complete. Only {@link #leftBehind} never blocks.
+ * Records the time before which a bridge has no copies of its delivered messages, because {@code queue.keep_delivered}
+ * was off or the queue was set aside. That period is the <i>gap</i>, which a replay must not report as complete. All
+ * methods except {@link #leftBehind} may block.
  */
 final class MissingCopies {
 
@@ -14,10 +15,16 @@ final class MissingCopies {
     private final BridgeContext context;
     private final StoredGaps stored;
 
-    /** The gap is also kept in memory, in case the disk has refused it. A running bridge saves it again. */
+    /**
+     * The end of the gap. It is also kept in memory, in case it could not be written to disk. A running bridge saves it
+     * again.
+     */
     private volatile long gapMillis;
 
-    /** A failed deletion can leave the log of an earlier period. */
+    /**
+     * Whether the bridge last ran without copies. A log of copies that exists nevertheless is from an earlier period,
+     * and its deletion has failed.
+     */
     private volatile boolean ranWithoutCopies;
 
     MissingCopies(String bridge, BridgeContext context) {
@@ -26,7 +33,10 @@ final class MissingCopies {
         stored = new StoredGaps(context.engine().catalog(), context.nanoTime());
     }
 
-    /** Precedes the creation of the log of copies, so that a crash cannot leave that log without its note. */
+    /**
+     * Records a gap if the bridge begins to keep copies after it has run without. Call it before the log of copies is
+     * created, so that a crash cannot leave that log without the record.
+     */
     void opening(BridgeSettings settings, LogId directory) {
         BridgeLogs logs = context.engine().bridgeLogs();
         if (!settings.queue().keepDelivered().isZero()
@@ -43,17 +53,17 @@ final class MissingCopies {
         return keepsCopies ? Math.max(gapMillis, stored.read(settings)) : 0;
     }
 
-    /** Runs the deletion of the bridge's queue, which includes its copies. */
+    /** Records a gap, and runs an action that takes the queue away from the bridge, together with its copies. */
     void purging(Runnable deletion) {
         boolean saved = saveGap();
         deletion.run();
         if (!saved) {
-            // On a full disk, only the deletion makes room.
+            // Try again, because on a full disk the deletion may have made room.
             saveGap();
         }
     }
 
-    /** The bridge's copies stay in a directory that it no longer uses. */
+    /** Notes a gap in memory, because the bridge moves to another directory and its copies stay in the old one. */
     void leftBehind() {
         gapMillis = context.messageClock().millis();
     }

@@ -27,8 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps two kinds of orphaned queues open: those into which a {@link SessionDrain} moves a broker session, and those
- * that were set aside by disabling a bridge, because they give way when their volume is nearly full.
+ * Keeps some <i>orphaned queues</i> open, which are the queues that removed or disabled bridges have left. One kind is
+ * a queue into which a {@link SessionDrain} moves the messages of a broker session. The other is a queue that was
+ * <i>set aside</i> by disabling its bridge, which must be open to <i>give way</i>: to drop its messages when the volume
+ * is nearly full.
  *
  * <p>Belongs to the bridge manager's thread. Any thread may call {@link #setAside} and {@link #takeDrops}.
  */
@@ -39,7 +41,11 @@ final class OpenOrphans {
     /** A session that a source broker still has for a removed or disabled bridge. */
     record Session(String bridge, BrokerSettings broker, String clientId) {}
 
-    /** @param session null if none has to be drained into it */
+    /**
+     * An orphaned queue that should be open.
+     *
+     * @param session the broker session to drain into it; null if there is none
+     */
     record Wanted(String name, LogId root, @Nullable Session session) {}
 
     private final BridgeContext context;
@@ -52,7 +58,7 @@ final class OpenOrphans {
     /** Set-aside queues that have turned out not to be empty, so that they are not closed and checked again. */
     private final Set<LogId> kept = new HashSet<>();
 
-    /** By bridge. Guarded by this. */
+    /** The drops that {@link #takeDrops} has not returned yet, by bridge. Guarded by this. */
     private final Map<String, Long> untakenDrops = new HashMap<>();
 
     OpenOrphans(BridgeContext context, Runnable reconcileSoon) {
@@ -110,14 +116,17 @@ final class OpenOrphans {
         }
     }
 
-    /** A failure waits for the next periodic attempt. */
+    /**
+     * Asks the manager to continue at once if the queue has opened. After a failure, the next periodic attempt retries
+     * instead.
+     */
     private void reconcileUnlessFailed(BridgePartitions opened) {
         if (opened.isAllOpen()) {
             reconcileSoon.run();
         }
     }
 
-    /** Returns null if another instance is responsible, or the queue is still closing. */
+    /** Begins to open an orphan. Returns null if another instance is responsible for it, or if it is still closing. */
     private @Nullable Orphan open(String name, LogId root, boolean isSetAside) {
         Lease lease = leaseOf(root);
         if (lease == null || closing.contains(root)) {
@@ -132,7 +141,10 @@ final class OpenOrphans {
         return context.engine().ownership().lease(root);
     }
 
-    /** Empty unless it is open. Unlike a search, this does not wait for a volume that hangs. */
+    /**
+     * The location of the open orphan with this name; empty if there is none. Unlike a search of the volumes, this
+     * cannot hang.
+     */
     Optional<LogId> rootOf(String name) {
         return open.values().stream()
                 .filter(orphan -> orphan.name.equals(name))
@@ -140,19 +152,22 @@ final class OpenOrphans {
                 .findFirst();
     }
 
-    /** A bridge has set its queue aside. */
+    /** Tells this class that a bridge has set its queue aside, so that the queue is opened soon. */
     void added() {
         reconcileSoon.run();
     }
 
-    /** Lets the queue of a disabled bridge give way under its own name, until the next {@link #update}. */
+    /**
+     * Opens the queue of a disabled bridge before it has been renamed, so that it can drop messages to free space. It
+     * stays open until the next {@link #update}.
+     */
     void openInPlace(String bridge, LogId root) {
         if (!open.containsKey(root)) {
             open(bridge, root, true);
         }
     }
 
-    /** Closes the set-aside queues that hold nothing and expect nothing, and returns them. */
+    /** Closes the set-aside queues that are empty and have no session to drain, and returns them. */
     List<Wanted> closeEmpty(Collection<Wanted> wanted) {
         List<Wanted> empty = new ArrayList<>();
         for (Wanted one : wanted) {
@@ -190,7 +205,9 @@ final class OpenOrphans {
         return OptionalLong.of(orphan.messages());
     }
 
-    /** The messages of its set-aside queues that have given way since the last call. */
+    /**
+     * The number of messages that this bridge's set-aside queues have dropped for lack of space since the last call.
+     */
     synchronized long takeDrops(String bridge) {
         open.values().forEach(Orphan::collectDrops);
         return Objects.requireNonNullElse(untakenDrops.remove(bridge), 0L);
@@ -201,7 +218,7 @@ final class OpenOrphans {
         return closing.contains(root);
     }
 
-    /** The drains resume at the next {@link #update}. */
+    /** Stops all session drains. They resume at the next {@link #update}. */
     void stopDrains() {
         stopDrains(any -> true);
     }
@@ -242,7 +259,7 @@ final class OpenOrphans {
         });
     }
 
-    /** A hung volume delays this only up to a timeout. */
+    /** Waits for the tasks, but only up to a timeout, because a volume may hang. */
     private void await(List<CompletableFuture<?>> tasks) {
         if (!tasks.isEmpty()) {
             context.network().platform().waiter().awaitAll(tasks, LifecycleManager.Times.DEFAULT.stop());
@@ -278,7 +295,9 @@ final class OpenOrphans {
             return opened == null ? 0 : opened.queued() + opened.deadLetters().count();
         }
 
-        /** A partition that is unreadable counts nothing. */
+        /**
+         * Whether the queue appears to hold nothing. That is no proof, because an unreadable partition counts as empty.
+         */
         boolean seemsEmpty() {
             if (!partitions.isDone() || drain != null || messages() > 0) {
                 return false;

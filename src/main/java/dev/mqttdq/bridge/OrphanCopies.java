@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires the delivered messages in orphaned queues. A removed bridge has no settings left, so its period is stored
- * while it runs. The log of its copies then stays open with that age limit, and is deleted when it is empty.
+ * Expires the copies of delivered messages in <i>orphaned queues</i>, which removed or disabled bridges have left. A
+ * removed bridge has no settings any more, so its {@code queue.keep_delivered} is stored while it runs. The log of its
+ * copies then stays open with that age limit, and is deleted when it is empty.
  *
  * <p>Belongs to the bridge manager's thread.
  */
@@ -55,7 +56,10 @@ final class OrphanCopies {
         failures = new RepeatedWarning(context.nanoTime());
     }
 
-    /** A period of 0 leaves the former one, for the copies that the bridge has left in another directory. */
+    /**
+     * Stores the bridge's {@code queue.keep_delivered}. A value of 0 leaves the stored one unchanged, because that
+     * still applies to any copies that the bridge has left in another directory.
+     */
     static void savePeriod(BridgeSettings bridge, Catalog catalog) {
         Duration period = bridge.queue().keepDelivered();
         if (period.isZero()) {
@@ -68,7 +72,7 @@ final class OrphanCopies {
                 new VersionedProperties(VERSION, stored).write(catalog, key(bridge.name()));
             }
         } catch (StorageException e) {
-            // A full disk must not stop the bridge that would drain it.
+            // Continue without saving: otherwise a full disk would stop the bridge that could free it by delivering.
             log.warn(
                     "Bridge {}: cannot save its queue.keep_delivered: {}; retrying at its next start",
                     bridge.name(),
@@ -76,7 +80,9 @@ final class OrphanCopies {
         }
     }
 
-    /** Lets the copies expire under the name of a queue that is set aside. */
+    /**
+     * Stores the period also under the new name that a disabled bridge's queue gets, so that its copies still expire.
+     */
     static void copyPeriod(String bridge, String aside, Catalog catalog) {
         Properties stored = read(bridge, catalog);
         if (!stored.isEmpty()) {

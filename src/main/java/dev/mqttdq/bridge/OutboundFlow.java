@@ -33,7 +33,7 @@ final class OutboundFlow {
     private volatile Current current;
 
     /**
-     * @param earlierReconnects those of the replaced pools, and one for each replacement
+     * @param earlierReconnects the reconnects of the pools that were replaced, plus one for each replacement
      * @param wasReachable whether the destination was reachable when this pool replaced the previous one
      */
     private record Current(ConnectorPool pool, long earlierReconnects, boolean wasReachable) {}
@@ -68,18 +68,27 @@ final class OutboundFlow {
         return current.pool.stop(INFLIGHT_GRACE);
     }
 
-    /** Creates new connectors, not started yet, which begin at the first unsettled message of each partition. */
+    /**
+     * Creates new connectors, not started yet, which begin at the first message of each partition that is neither
+     * delivered nor dropped.
+     */
     synchronized void replace(BridgeSettings next) {
         partitions.oldestFirst().stream().flatMap(List::stream).forEach(PartitionQueue::rewind);
         current = new Current(createPool(next), reconnects() + 1, isReachable());
     }
 
-    /** These former partitions are deleted. The lock keeps a pool that is being created from waiting for them. */
+    /**
+     * Tells the connectors that these drained partitions, which remained from an earlier partition count, are deleted.
+     * The lock keeps a pool that is just being created from missing that and waiting for them.
+     */
     synchronized void retire(List<PartitionQueue> deleted) {
         current.pool.retire(deleted);
     }
 
-    /** Whether the destination is connected. A replacement is no outage, unless the new connectors fail. */
+    /**
+     * Whether the destination is connected. Replacing the connectors does not count as an outage, unless the new ones
+     * fail to connect.
+     */
     boolean isReachable() {
         Current now = current;
         if (now.pool.isConnected()) {

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a replay when its bridge has room for it. Thread-safe. */
+/**
+ * Connects a replay, which sends the copies of delivered messages again, to its bridge, and tells it when the bridge
+ * has room for more. Thread-safe.
+ */
 final class ReplayTarget implements Replays.Target {
 
     private final Bridge bridge;
@@ -43,7 +46,10 @@ final class ReplayTarget implements Replays.Target {
         return bridge.isPaused() || troubled ? bridge.whyRemaining() : null;
     }
 
-    /** Messages that wait for a batch to fill do not count, because a replay helps to fill it. */
+    /**
+     * Whether the bridge has no backlog. Messages that wait for a batch to fill do not count, because a replay helps to
+     * fill it.
+     */
     @Override
     public boolean isCaughtUp() {
         List<ConnectorSnapshot> connectors = bridge.connectors().snapshots();

@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The messages that a bridge accepts, and those that it accepted before its last edits.
+ * The messages that a bridge accepts, and those that it accepted before its last edits. An edit can <i>move</i> topics
+ * to another bridge; this one then keeps accepting them until its source session has delivered their backlog.
  *
  * @param previous the earlier topics, newest first
- * @param moving whether the session may not have caught up since those edits
+ * @param moving whether the source session may still hold messages from before those edits
  * @param neighbours fingerprints of the bridges that forward some of the same topics to other remotes
  * @param unaffectedBridges the neighbours before those edits. No topic has moved to one that is unchanged.
  * @param inherited the {@code renamed_from} whose topics were added to the previous ones; empty for none
@@ -48,7 +49,7 @@ record SelectionHistory(
                 .after(List.of(Topics.of(current)), neighbours);
     }
 
-    /** The bridge has taken over the session of another. */
+    /** Adds the topics of another bridge to the previous ones, because this bridge has taken over its session. */
     SelectionHistory inheriting(SelectionHistory other) {
         return after(
                 other.withPrevious(List.of(Topics.of(other.current))),

@@ -16,9 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the messages that a source broker still holds for a removed or disabled bridge into its orphaned queue, and
- * then ends the session. The removal may be a rename whose {@code renamed_from} is added later. Starts when it is
- * created, and leaves the queue open.
+ * Moves the messages that a source broker still holds for a removed or disabled bridge into the queue that the bridge
+ * has left, and then ends the session. They are kept because the removal may be a rename whose {@code renamed_from} is
+ * added later. The drain starts when it is created, and leaves the queue open.
  */
 final class SessionDrain {
 
@@ -47,7 +47,8 @@ final class SessionDrain {
                         new Unbatcher(session, null, target, context.engine().catalog(), runtime);
                 unbatcher.start();
             }
-            // The bridge may return with batches, whose receiver recognizes a duplicate only by its stream.
+            // Store a stream ID with each message. The bridge may be added again as a sender of batches, whose receiver
+            // recognizes a duplicate only by its stream.
             List<String> streams = partitions.stream()
                     .map(partition -> BatchHeader.newStreamId(context.network().random()))
                     .toList();
@@ -77,7 +78,7 @@ final class SessionDrain {
         return flow.adapter().state().presence() == Presence.LEFT;
     }
 
-    /** May wait several seconds for the broker. */
+    /** Stops the drain. This may wait several seconds for the broker. */
     void stop() {
         try {
             flow.drainAndStop();

@@ -29,7 +29,10 @@ final class StoredGaps {
         failures = new RepeatedWarning(nanoTime);
     }
 
-    /** 0 if there is no gap. An unreadable document must not stop the bridge, and counts as a gap up to any time. */
+    /**
+     * The time before which copies are missing; 0 if none is. An unreadable document must not stop the bridge, so it
+     * yields {@code Long.MAX_VALUE}, which marks every earlier period as incomplete.
+     */
     long read(BridgeSettings bridge) {
         try {
             String former = bridge.renamedFrom();

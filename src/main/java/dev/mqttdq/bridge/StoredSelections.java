@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores which messages each bridge accepts and has accepted, for {@link TopicMoves} and for {@link SessionDrain}: a
- * removed bridge has no settings left.
+ * Stores which messages each bridge accepts and has accepted. {@link TopicMoves} needs that to find the topics that an
+ * edit has moved to another bridge, and {@link SessionDrain} needs it because a removed bridge has no settings any
+ * more.
  */
 final class StoredSelections {
 
@@ -27,7 +28,7 @@ final class StoredSelections {
     /** Version 2 has added {@code unbatch}, and version 3 the state of a move of topics. */
     private static final int VERSION = 3;
 
-    /** The only character that no topic filter contains. */
+    /** Separates the filters in a property. It is the only character that no topic filter contains. */
     private static final String SEPARATOR = "\0";
 
     private final Catalog catalog;
@@ -55,7 +56,7 @@ final class StoredSelections {
         }
     }
 
-    /** Leaves a later edit alone. */
+    /** Marks the move of topics as finished, unless a later edit has changed the stored history. */
     void finishMove(String bridge, SelectionHistory history) {
         update(
                 bridge,
@@ -63,7 +64,7 @@ final class StoredSelections {
                 stored -> stored.equals(history.withNeighbours(stored.neighbours())) ? stored.finished() : stored);
     }
 
-    /** Leaves a later edit alone. */
+    /** Stores the history's neighbours, unless a later edit has changed the stored selection. */
     void saveNeighbours(String bridge, SelectionHistory history) {
         update(
                 bridge,
@@ -73,7 +74,7 @@ final class StoredSelections {
                         : stored);
     }
 
-    /** Does not wait for a shared catalog. */
+    /** Changes the stored history. With a shared catalog, it returns without waiting for the write. */
     private void update(String bridge, SelectionHistory ifAbsent, UnaryOperator<SelectionHistory> change) {
         var unused = catalog.update(key(bridge), document -> {
                     Properties stored = VersionedProperties.parse(document, catalog.locate(key(bridge)), VERSION)
@@ -88,7 +89,10 @@ final class StoredSelections {
                 });
     }
 
-    /** A full disk must not stop the bridge that would drain it. */
+    /**
+     * Logs a failed save instead of throwing, because a full disk must not stop the bridge that could free it by
+     * delivering.
+     */
     private static void warn(String bridge, Throwable failure) {
         log.warn("Bridge {}: cannot save its filters: {}; retrying at its next start", bridge, failure.getMessage());
     }
@@ -124,7 +128,7 @@ final class StoredSelections {
         }
     }
 
-    /** The history up to this selection, whether that was saved or not. */
+    /** The stored history with this selection as its current one, whether that selection has been saved yet or not. */
     SelectionHistory history(String bridge, Selection current) {
         return history(bridge).map(stored -> stored.followedBy(current)).orElse(SelectionHistory.of(current));
     }
@@ -162,7 +166,10 @@ final class StoredSelections {
         return stored.containsKey(name) ? List.of(stored.getProperty(name, "").split(",")) : List.of();
     }
 
-    /** Accepts everything if an earlier release last ran the bridge. */
+    /**
+     * The stored selection of a bridge. If there is none, because only an earlier release has run the bridge, the
+     * result accepts all topics.
+     */
     Selection load(String bridge) {
         return selection(read(bridge));
     }

@@ -21,7 +21,10 @@ final class StoredVersions implements VersionStore {
     private final StoredProperties stored;
     private final Executor blockingTasks;
 
-    /** The tasks may run in any order, so each writes the latest value. */
+    /**
+     * The version to write for each server. The write tasks may run in any order, so each takes the latest value from
+     * here.
+     */
     private final Map<ServerAddress, ProtocolVersion> latest = new ConcurrentHashMap<>();
 
     StoredVersions(Catalog catalog, Executor blockingTasks) {

@@ -15,9 +15,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Compares the previous topics of a bridge with a configuration, to find where they have gone.
+ * Compares the topics that a bridge forwarded before an edit with a configuration, to find the bridges that have taken
+ * them over.
  *
- * @param server of the bridge's source
+ * @param server the address of the bridge's source
  */
 record TopicEdit(String bridge, String server, SelectionHistory history, Configuration configuration) {
 
@@ -84,7 +85,10 @@ record TopicEdit(String bridge, String server, SelectionHistory history, Configu
                 .noneMatch(other -> mayTake(other, topic));
     }
 
-    /** The topic of a message from a batch continues that of its batch, which is all that the filter selects. */
+    /**
+     * Whether a bridge may forward this topic. If it unpacks batches, its filter selects only the batch's topic, with
+     * which the topic of each message inside begins.
+     */
     private static boolean mayTake(BridgeSettings bridge, String topic) {
         if (bridge.excluded().matches(topic)) {
             return false;
@@ -141,11 +145,14 @@ record TopicEdit(String bridge, String server, SelectionHistory history, Configu
         if (sameRemote) {
             return overlapsRemovedFilter(filter) || overlapsNewExclusion(filter);
         }
-        // An exclusion never moves to another remote: it applies at once.
+        // A bridge to another remote never takes over excluded topics, because such an exclusion applies at once.
         return overlapsRemovedFilter(filter) && !history.current().excluded().deliversAllOf(filter);
     }
 
-    /** A removed bridge has no settings, and only knows which bridges had other remotes. */
+    /**
+     * Whether the other bridge has the same remote as this one. A removed bridge has no settings any more, so its
+     * stored list of the bridges with other remotes decides.
+     */
     private boolean hasSameRemote(BridgeSettings other) {
         BridgeSettings settings = configuration.bridges().get(bridge);
         if (settings == null) {

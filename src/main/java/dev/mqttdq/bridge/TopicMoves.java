@@ -21,8 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the {@link TopicMove} of each bridge. It compares stored selections and sessions with the configuration, so it
- * also covers an edit while the service was stopped, and bridges on other instances. Belongs to the manager's thread.
+ * Finds the {@link TopicMove} of each bridge: the topics that an edit has moved to other bridges, and that it must keep
+ * accepting until those have subscribed and its own session has caught up. It compares stored selections and sessions
+ * with the configuration, so it also covers an edit while the service was stopped, and bridges on other instances.
+ * Belongs to the manager's thread.
  */
 final class TopicMoves {
 
@@ -91,7 +93,10 @@ final class TopicMoves {
         return history;
     }
 
-    /** Updates the neighbours of a bridge that a reload has left running, so that its next edit knows them. */
+    /**
+     * Updates the {@linkplain SelectionHistory#neighbours neighbours} of a bridge that a reload has left running, so
+     * that its next edit knows them.
+     */
     void recordNeighbours(BridgeSettings bridge) {
         Start start = latest.get(bridge.name());
         if (start == null) {
@@ -132,13 +137,17 @@ final class TopicMoves {
             }
         }
 
-        /** A later edit can change them without restarting this bridge. */
+        /**
+         * The bridges that take over topics. They are computed again for each configuration, because a later edit can
+         * change them without restarting this bridge.
+         */
         @SuppressWarnings("ReferenceEquality") // Each change installs a new instance.
         private List<Successor> successors() {
             Configuration now = configuration.get();
             Successors known = successors;
             if (known.configuration != now && !isOutdatedBy(now)) {
-                // Topics that have stopped must not start again because a bridge to another remote is added.
+                // Accept a successor with another remote only if there was one before. Otherwise adding such a bridge
+                // would make this one forward topics again that it had already stopped.
                 boolean hadOtherRemote = !known.all.stream().allMatch(Successor::sameRemote);
                 known = new Successors(
                         now,
@@ -204,7 +213,10 @@ final class TopicMoves {
                     && runsWithItsTopics(successor);
         }
 
-        /** It may still run with a configuration that excludes them, here or on another instance. */
+        /**
+         * Whether the successor already runs with the settings that give it the topics. It may still run with an older
+         * configuration that excludes them, here or on another instance.
+         */
         private boolean runsWithItsTopics(Successor successor) {
             if (!context.engine().catalog().isShared()) {
                 Start start = latest.get(successor.name());

@@ -76,7 +76,10 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         network.addOutageListener(this::outage);
     }
 
-    /** A short outage can fall between two polls. */
+    /**
+     * Reports the loss of the connection to {@code notify.state_remote} at once, because a short outage can fall
+     * between two polls.
+     */
     private void outage(BrokerSettings broker) {
         Sender active = sender;
         if (active != null
@@ -229,7 +232,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                     .forEach(recipient -> recipient.send(message));
         }
 
-        /** Always true without {@code notify.state_remote}. */
+        /** Whether any bridge is connected to {@code notify.state_remote}; always true if that is not set. */
         private boolean isUplinkConnected(List<BridgeSnapshot> now) {
             String remote = configuration.notifying().stateRemote();
             return remote == null
@@ -296,7 +299,10 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         }
     }
 
-    /** A pause explains an old backlog. It is reported without the account, because other sites may read the report. */
+    /**
+     * The reason to report for a bridge. A pause is included because it explains an old backlog, but without the
+     * operator's name, because other sites may read the report.
+     */
     private static @Nullable String reason(BridgeSnapshot bridge) {
         String reason = bridge.statusReason();
         return reason == null && bridge.paused() ? "Paused by an operator" : reason;

@@ -64,7 +64,10 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     private @Nullable Long awaitingSince;
 
     private final @Nullable Will will;
-    /** Whether the offline status was sent and is not acknowledged, so that the will has to stand in for it. */
+    /**
+     * Whether the offline status was sent but not acknowledged yet. The connection is then aborted, so that the broker
+     * publishes the will instead.
+     */
     private boolean needsWill;
 
     private boolean ending;
@@ -106,7 +109,8 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                 () -> new ConnectionSettings(
                                 broker,
                                 broker.protoVer(),
-                                // 23 bytes with the default prefix, which every broker accepts.
+                                // This client ID has 23 bytes with the default prefix, a length that every broker
+                                // accepts.
                                 (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + channel.label() + "-"
                                         + ClientIdHash.of(name + "@" + node),
                                 broker.keepalive(),
@@ -162,7 +166,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                         .formatted(broker.displayName(), channel.label(), reason.getMessage(), Printable.of(topic))
                 : null;
         if (ending) {
-            // A reconnect would publish the online status again.
+            // Do not reconnect after the last message, because that would publish the online status again.
             supervisor.stop();
         }
     }

@@ -54,7 +54,7 @@ final class RecentValues {
         return get(topic) != RecentTopics.MISSING && !matches(topic, payload);
     }
 
-    /** Always positive. */
+    /** The payload's length and CRC in one number. It is always positive, unlike the special values. */
     private static long checksum(byte[] payload) {
         CRC32C crc = new CRC32C();
         crc.update(payload);

@@ -3,26 +3,34 @@ package dev.mqttdq.bridge.retained;
 import java.util.List;
 
 /**
- * Decides when a bridge restores retained messages. Belongs to the bridge's ingress loop, which calls {@link #observe}
- * once a second.
+ * Decides when a bridge <i>restores</i> retained messages, which means that it requests them from its source and
+ * forwards these <i>copies</i> again. Belongs to the bridge's ingress loop, which calls {@link #observe} once a second.
+ * Each call is one <i>check</i>, the unit of all times here.
  *
  * <p>A restore is due after each connect to the remote, because a clean session cannot tell whether the remote
  * restarted. It is also due after each gap in the subscription, which may have missed a QoS 0 update, and after an edit
  * of the remote topics. While reconnects continue, the pause between restores grows, so that they do not crowd out new
  * messages.
  *
- * <p>A two-way bridge waits until the opposite bridges have forwarded what the remote has, so that its copies are up to
- * date. A bridge with a gap goes before one without. If both have one, the bridge with precedence goes first.
+ * <p>A two-way bridge waits until the <i>opposite</i> bridges, which carry its topics in the other direction, have
+ * forwarded what the remote has, so that its copies are up to date. A bridge with a gap goes before one without. If
+ * both have one, the bridge with precedence goes first.
  */
 final class RestoreSchedule {
 
-    /** No packet marks the end of a broker's backlog, so silence has to. */
+    /**
+     * The source's backlog counts as received after this many checks without a message, because no packet marks its
+     * end.
+     */
     private static final int QUIET_CHECKS = 2;
 
-    /** Steady traffic never falls silent. */
+    /** It also counts as received after this many checks, because steady traffic never falls silent. */
     private static final int MAX_RECEIVING_CHECKS = 30;
 
-    /** A poison message ends each connection sooner than this, until its topic is parked. */
+    /**
+     * A restore waits this long after a reconnect. A poison message, on which the remote closes the connection, ends
+     * each connection sooner than that, so its retries trigger no restores.
+     */
     private static final int SETTLED_CHECKS = 3;
 
     /** After this long without a reconnect, the link counts as stable. */
@@ -30,7 +38,10 @@ final class RestoreSchedule {
 
     private static final int MAX_PAUSE_CHECKS = 600;
 
-    /** Leaves new messages four fifths of the time. */
+    /**
+     * The pause grows by this much for each check that the delivery of a restore takes. That leaves new messages four
+     * fifths of the time.
+     */
     private static final int PAUSE_PER_DELIVERY_CHECK = 4;
 
     /**
@@ -57,7 +68,7 @@ final class RestoreSchedule {
      *
      * @param caughtUp whether the source's backlog and the last restore have been forwarded
      * @param hasGap whether a restore is due because the subscription had a gap
-     * @param precedence the lower goes first
+     * @param precedence decides between two bridges that both have a gap; the lower value restores first
      */
     record Progress(boolean caughtUp, boolean hasGap, String precedence) {
         static final Progress UNKNOWN = new Progress(false, false, "");
@@ -152,14 +163,16 @@ final class RestoreSchedule {
         if (mayBePoison || checksSinceDelivery < pauseChecks) {
             return false;
         }
-        // On a flapping link, restores must not pile up in the queue.
+        // Among other conditions, wait until the last restore is delivered, so that on a flapping link restores do not
+        // pile up in the queue.
         if (!due || !now.subscribed() || !now.connected() || now.dequeued() < restoreEnd) {
             return false;
         }
         if (opposite.stream().anyMatch(other -> !other.caughtUp() || goesFirst(other))) {
             return false;
         }
-        // A retained poison message causes reconnects, and would be restored endlessly.
+        // Skip the restore if only a poison message has caused the reconnects. If that message is retained, each
+        // restore would send it again and cause the next.
         justRequested = restored.epoch() == 0
                 || edited
                 || now.reconnects() == restored.reconnects()

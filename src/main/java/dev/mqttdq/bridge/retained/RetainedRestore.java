@@ -24,16 +24,17 @@ import java.util.random.RandomGenerator;
 
 /**
  * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and
- * keeps these copies from overriding newer messages. A bridge without the setting takes part if an opposite bridge has
- * it, because that bridge must first learn what has changed at its remote.
+ * keeps these <i>copies</i> from overriding newer messages. An <i>opposite</i> bridge carries the same topics in the
+ * other direction. A bridge without the setting takes part if an opposite bridge has it, because that bridge must first
+ * learn what has changed at its remote.
  *
  * <p>{@link #check} belongs to the ingress loop. The other methods run on connection and partition threads.
  */
 public final class RetainedRestore implements RetainedReplay.Policy {
 
     /**
-     * Each topic beyond these can cross the link twice. The memory grows with the topics in use, to at most 4 MB per
-     * table.
+     * The number of topics whose last value is remembered. A further topic can cross the link twice. The memory grows
+     * with the topics in use, to at most 4 MB per table.
      */
     private static final int TOPICS_PER_BRIDGE = 98_000;
 
@@ -49,14 +50,18 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     /** Distinguishes the copies of this run from those that an earlier one left in the queue. */
     private final String run;
 
-    /** Retained messages that arrived since the last reconnect, and so reach the remote anyway. */
+    /**
+     * The retained messages that arrived since the last reconnect. They reach the remote anyway, so their copies are
+     * skipped.
+     */
     private final RecentValues forwarded = new RecentValues(TOPICS_PER_BRIDGE);
 
     /** What the opposite bridges have received from the remote since the last reconnect, by remote topic. */
     private final RecentValues atRemote = new RecentValues(TOPICS_PER_BRIDGE);
 
     /**
-     * Reconnects of opposite bridges. This bridge's connection to the same broker may be dead without having noticed.
+     * Counts the reconnects of opposite bridges. Each counts as a gap in this bridge's subscription, because its own
+     * connection to the same broker may have been dead without noticing.
      */
     private final AtomicLong suspectedGaps = new AtomicLong();
 
@@ -167,7 +172,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private RestoreSchedule.Totals totals(
             IngressState source, List<ConnectorSnapshot> connectors, long reconnects, long suspected) {
         long epoch = ingress.epoch().number();
-        // One refused filter does not keep the others from being restored.
+        // A subscription with a refused filter also counts, so that the other filters are still restored.
         boolean subscribed = source.presence() == Presence.STAYING
                 && !ingress.isAwaitingReplay()
                 && (source.subscribed() || (source.connected() && source.problem() != null));
@@ -184,7 +189,10 @@ public final class RetainedRestore implements RetainedReplay.Policy {
                 queue.dequeue());
     }
 
-    /** A poison message may also expire or be deleted before it is dead-lettered. */
+    /**
+     * Counts the poison messages, on which the remote closed the connection, that have left the queue. Besides the
+     * dead-lettered ones, that includes messages that expired or were deleted while one was suspected.
+     */
     private long countPoisonMessages(List<ConnectorSnapshot> connectors) {
         long removed = queue.drop(reason -> reason.isOfAge() || reason.isByOperator());
         if (wasPoisonSuspected) {
@@ -200,22 +208,27 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     }
 
     private void restoreIfDue(List<ConnectorSnapshot> connectors) {
-        // Each retry of a poison message causes a reconnect.
+        // Reconnects that only come from the retries of a poison message are no reason for a restore.
         boolean onlyRetries = !schedule.hadOutage() && isPoisonSuspected(connectors);
         List<Progress> others = opposite.stream().map(RetainedRestore::progress).toList();
         boolean afterGap = schedule.hasGap();
         if (schedule.beginIfDue(settings.restoreRetained() && !onlyRetries, others)) {
-            // A remote that has lost its state needs back the messages that came from it, too.
+            // If the remote has lost a session, it has probably lost its retained messages too. Then also restore the
+            // messages that originally came from it.
             long lost = opposite.stream().mapToLong(other -> other.newSessions).sum();
             boolean includeOwn = lost != newSessionsAtRemote && others.stream().noneMatch(Progress::hasGap);
             newSessionsAtRemote = lost;
             // MQTT 3.1.1 hides which live messages were retained, so after a gap a copy may be newer than any of them.
+            // Store such a copy like a resent message, which is never dropped as outdated.
             ingress.requestRetained(
                     new RetainedReplay.Request(key(), afterGap ? Origin.Resent.KEY : key(), includeOwn));
         }
     }
 
-    /** Changes with each outage of the remote. */
+    /**
+     * The record key for the copies of a restore. It changes with each outage of the remote, which identifies the
+     * copies that were queued before it.
+     */
     private String key() {
         return new Origin.Restored(run + " " + failedConnects.getAsLong()).key();
     }
@@ -250,7 +263,10 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         return atRemote.matches(settings.remoteTopic(copy.topic()), copy.payload());
     }
 
-    /** A test for one partition, which finds the copies that have been overtaken when their turn comes. */
+    /**
+     * Creates a test for one partition, which finds the copies that a newer value has made outdated by the time they
+     * are to be sent.
+     */
     public Predicate<StoredMessage> outdatedCopies() {
         RecentValues notRetained = new RecentValues(TOPICS_PER_PARTITION);
         return stored -> {
@@ -272,7 +288,10 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         };
     }
 
-    /** The remote may have changed meanwhile, and another restore follows the outage. */
+    /**
+     * Whether a copy of a two-way bridge was queued before the last outage. It is then outdated, because the remote's
+     * value may have changed meanwhile, and another restore follows the outage.
+     */
     private boolean predatesOutage(Origin.Restored copy) {
         return settings.restoreRetained() && !twoWay.names().isEmpty() && !key().equals(copy.key());
     }

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source sessions of the running bridges, so that queued requests are not sent before their replies are subscribed.
- * Thread-safe.
+ * The source sessions of the running bridges. A bridge waits with sending to a broker until the bridges that subscribe
+ * there are ready, so that a queued request is not sent before its reply can be received. Thread-safe.
  */
 public final class RunningSources {
 
@@ -27,7 +27,10 @@ public final class RunningSources {
 
     private final Map<String, RetainedRestore> restores = new ConcurrentHashMap<>();
 
-    /** @param isLocal false for a bridge that runs elsewhere; its persistent session keeps the replies */
+    /**
+     * @param isLocal whether a bridge runs on this instance. One that runs elsewhere is not waited for, because its
+     *     persistent session keeps the replies.
+     */
     public RunningSources(Supplier<Configuration> configuration, Predicate<BridgeSettings> isLocal) {
         this.isLocal = isLocal;
         this.configuration = configuration;
@@ -100,7 +103,10 @@ public final class RunningSources {
                 .map(BridgeSettings::name);
     }
 
-    /** Waiting would not help a subscription that was refused or is being drained. */
+    /**
+     * Whether there is no reason to wait for this session: it is subscribed, or its subscription was refused or is
+     * being drained, in which case waiting would not help.
+     */
     private static boolean isReady(IngressState state) {
         return state.subscribed()
                 || state.presence() != Presence.STAYING

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The bridges that carry a bridge's topics back, as far as one of each pair restores retained messages.
+ * The bridges that carry a bridge's topics in the opposite direction. A pair counts only if at least one of the two has
+ * {@code restore_retained}.
  *
  * @param filters the bridge's own filters that are carried in both directions
  */

@@ -14,7 +14,10 @@ public final class ArrivalFieldWatch {
 
     private static final int SKIPS_BEFORE_WARNING = 10;
 
-    /** A backlog drains in runs of one topic, so a count alone would warn of a bridge with mixed payloads. */
+    /**
+     * No warning is raised for this long after a payload has taken the field. A backlog drains in runs of one topic, so
+     * a count alone would warn of a bridge with mixed payloads.
+     */
     private static final long RECENT_NANOS = Duration.ofMinutes(5).toNanos();
 
     private final WarningRegistry warnings;

@@ -42,7 +42,7 @@ public record BacklogForecast(
         findingStarts = Map.copyOf(findingStarts);
     }
 
-    /** The worse of two nodes in each respect. */
+    /** Combines the forecasts of two nodes, taking the worse value of each field. */
     BacklogForecast plus(BacklogForecast other) {
         BinaryOperator<Instant> earlier = BinaryOperator.minBy(Instant::compareTo);
         Map<String, Instant> starts = new HashMap<>(findingStarts);

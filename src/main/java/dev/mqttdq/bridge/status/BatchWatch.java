@@ -29,7 +29,7 @@ public final class BatchWatch {
         this.warnings = warnings;
     }
 
-    /** Takes the figures of each batch. */
+    /** Adds the statistics of one batch. */
     public synchronized void observe(BatchStats more) {
         if (more.conflicts() > 0) {
             if (!warnings.isActive(WarningKind.MULTIPLE_RECEIVERS)) {

@@ -145,7 +145,10 @@ public record BridgeSnapshot(
                 owner == null ? other.owner : owner);
     }
 
-    /** Combines two nodes' reports. With shared storage both describe the same messages, so only the owner's counts. */
+    /**
+     * Combines the reports of two nodes. With the Kafka engine, both describe the same messages, so only the owner's
+     * report is used.
+     */
     public BridgeSnapshot merge(BridgeSnapshot other) {
         if (owner == null) {
             return plus(other);
@@ -157,7 +160,10 @@ public record BridgeSnapshot(
         return lacksOwner() ? other : this;
     }
 
-    /** Takes the stored messages from a run that has ended. Those that its connectors held count as buffered again. */
+    /**
+     * Returns a copy with the backlog and dead letters of the last snapshot from when the bridge ran here. The messages
+     * that its connectors held count as buffered again.
+     */
     public BridgeSnapshot withBacklogOf(BridgeSnapshot last, Duration since) {
         List<BufferSnapshot> closed = last.buffers.stream()
                 .map(buffer -> new BufferSnapshot(
@@ -207,10 +213,10 @@ public record BridgeSnapshot(
     }
 
     /**
-     * Adds what the connections of a running bridge have shown. Those to the remote lose no message, so their warnings
-     * are notices.
+     * Adds the MQTT version and the warnings of a running bridge's connections. The warnings about the remote become
+     * notices, because a problem there loses no message.
      *
-     * @param version in use at the remote; null while disconnected
+     * @param version the version in use at the remote; null while disconnected
      */
     public BridgeSnapshot withLinks(@Nullable ProtocolVersion version, List<Warning> ofSource, List<Warning> ofRemote) {
         List<Warning> warnings = Stream.concat(

@@ -37,15 +37,19 @@ public record BufferSnapshot(
         @Nullable String problem,
         boolean broken) {
 
-    /** Lets the partitions of an empty bridge share the room evenly. */
+    /**
+     * A size that is added to each partition's own, so that the partitions of an empty bridge get equal shares of the
+     * free space.
+     */
     private static final long MIN_WEIGHT_BYTES = 1 << 20;
 
     /**
-     * The limits of a bridge's partitions. Automatic ones compete for the same free space, so each gets a part in
-     * proportion to its size.
+     * Computes the size limit to show for each partition of a bridge. Partitions with the limit {@code auto} compete
+     * for the same free space, so each gets a part of it in proportion to its size.
      *
-     * @param configuredBytes the written limit, or the usual floor of an automatic one
-     * @param freeBytes of the volume; empty unless the limit is automatic and the engine knows free space
+     * @param configuredBytes the configured limit or, with {@code auto}, the size that a partition is normally
+     *     guaranteed
+     * @param freeBytes the free space of the volume; empty unless the limit is {@code auto} and the engine has a volume
      */
     public static long[] limitsOf(List<PartitionSnapshot> partitions, long configuredBytes, OptionalLong freeBytes) {
         long[] limits = new long[partitions.size()];
@@ -53,7 +57,7 @@ public record BufferSnapshot(
             Arrays.fill(limits, configuredBytes);
             return limits;
         }
-        // The largest has measured the free space most recently.
+        // Take the spare room from the largest partition, because it has measured the free space most recently.
         PartitionSnapshot largest = partitions.stream()
                 .filter(partition -> partition.limitBytes() < Long.MAX_VALUE)
                 .max(Comparator.comparingLong(PartitionSnapshot::diskShare))
@@ -66,7 +70,7 @@ public record BufferSnapshot(
         for (int i = 0; i < limits.length; i++) {
             PartitionSnapshot partition = partitions.get(i);
             long part = (long) (spare * (partition.diskShare() + MIN_WEIGHT_BYTES) / weights);
-            // Each partition has its own floor, as far as the volume can hold them all.
+            // Show at least each partition's guaranteed size, as far as the volume can hold that for all of them.
             long floor = Math.min(configuredBytes, partition.limitBytes());
             long reachableFloor = Math.min(floor, partition.bytesOnDisk() + freeForEach);
             limits[i] = Math.max(reachableFloor, partition.bytesOnDisk() + part);
@@ -74,7 +78,7 @@ public record BufferSnapshot(
         return limits;
     }
 
-    /** Together with the same partition of another node; what is wrong where it cannot store comes first. */
+    /** Adds the same partition of another node. The problem of a node where it cannot store takes precedence. */
     public BufferSnapshot plus(BufferSnapshot other) {
         BufferSnapshot worse = problem == null || other.broken && !broken ? other : this;
         return new BufferSnapshot(

@@ -108,7 +108,7 @@ enum Finding implements Labelled {
             "A queue partition lost messages when it was opened",
             "Check the log for the lost messages, and the volume for faults"),
     SOURCE_WARNING(BridgeStatus.PARTIAL, null, "Possible message loss at the source", null),
-    /** {@link LossRules} has the sentence and the advice. */
+    /** Messages are being lost. {@link LossRules} supplies the sentence and the advice. */
     LOSING(BridgeStatus.PARTIAL, null, null, null),
     PUBLISHERS_WAIT(BridgeStatus.PARTIAL, null, "Publishers wait", null),
     DEAD_LETTERING(
@@ -195,7 +195,10 @@ enum Finding implements Labelled {
         return this == PAUSED || this == MULTIPLE_RECEIVERS || this == INVALID_TOPICS;
     }
 
-    /** Where the messages are meanwhile. It follows the advice unless messages are being lost. */
+    /**
+     * A phrase that tells the operator where the messages are kept meanwhile. It is appended to the advice, unless
+     * messages are being lost.
+     */
     String reassurance() {
         return switch (this) {
             case NO_OWNER -> "; the {source} buffers messages meanwhile";

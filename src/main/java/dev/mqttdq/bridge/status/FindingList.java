@@ -63,7 +63,10 @@ final class FindingList {
         add(finding, finding.label(), error == null ? null : error.text(), advice);
     }
 
-    /** A loss or a disconnected source may have reported the same warning already. */
+    /**
+     * Adds a warning, unless the detail of an earlier entry, such as a loss or a disconnected source, already contains
+     * it.
+     */
     private void addWarning(Finding finding, Warning warning) {
         boolean reported = listed.stream()
                 .map(BridgeFinding::detail)
@@ -78,7 +81,9 @@ final class FindingList {
         add(new BridgeFinding(kind, finding.status, false, title, detail, advice, since(kind)));
     }
 
-    /** Several nodes can report one kind in different words. */
+    /**
+     * Adds a finding unless its kind is listed already, because several nodes can report one kind in different words.
+     */
     private void add(BridgeFinding finding) {
         if (listed.stream().noneMatch(other -> other.kind().equals(finding.kind()))) {
             listed.add(finding);

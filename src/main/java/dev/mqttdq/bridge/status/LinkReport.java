@@ -60,7 +60,10 @@ public record LinkReport(
                 Map.of());
     }
 
-    /** Requires a pace. */
+    /**
+     * The time to deliver a backlog at the automatic rate limit, of which new messages use a part. It requires
+     * {@code pace} to be above 0.
+     */
     double secondsToDrain(long backlog) {
         return (double) backlog / (pace - paceInput);
     }

@@ -7,14 +7,15 @@ import dev.mqttdq.status.WarningRegistry;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the messages that {@code live_first} has sent ahead of a backlog, and reports those that wait. Thread-safe.
+ * Counts the new messages that {@code live_first} has sent ahead of a backlog, and warns if some new messages must wait
+ * behind it nevertheless. Thread-safe.
  */
 public final class LiveFirstWatch {
 
     /** A backlog whose oldest message is younger than this has ended. */
     private static final long BACKLOG_MILLIS = 1_000;
 
-    /** A shorter delay is not worth a warning. */
+    /** A backlog whose oldest message is younger than this delays new messages too little for a warning. */
     private static final long NOTICEABLE_MILLIS = 10_000;
 
     private final WarningRegistry warnings;

@@ -42,7 +42,7 @@ final class LossRules {
         return all(bridge).stream().findFirst().orElse(null);
     }
 
-    /** A dead letter that is kept is no loss. */
+    /** Lists the recent losses. A message that is kept as a dead letter does not count as lost. */
     static List<Loss> all(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
             return List.of();
@@ -70,7 +70,10 @@ final class LossRules {
         return new Loss(warning.kind(), title, warning.message(), warning.advice(), warning);
     }
 
-    /** The reason is a label, because a newer peer may send one that this release does not know. */
+    /**
+     * Describes the cause of drops. The reason is a string and not an enum, because a newer peer may send one that this
+     * release does not know.
+     */
     private static Cause dropped(String reason) {
         return switch (reason) {
             case "overflow" ->

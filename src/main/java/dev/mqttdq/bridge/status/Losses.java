@@ -23,7 +23,10 @@ public final class Losses {
 
     private final Map<DropReason, LossDetector> detectors = new EnumMap<>(DropReason.class);
 
-    /** Each rebuild of the bridge opens its dead letters again, and the total must outlast that. */
+    /**
+     * The dead letters at the last report. Each rebuild of the bridge opens a new instance, so the evictions of the old
+     * one are collected here to keep the total.
+     */
     private @Nullable DeadLetters latestLetters;
 
     private long evictedDeadLetters;
@@ -36,7 +39,10 @@ public final class Losses {
         }
     }
 
-    /** The counters now hold another owner's totals, whose losses are not recent. */
+    /**
+     * Forgets the recent losses. Call it after the counters were loaded with the totals of the bridge's previous owner,
+     * whose losses are not recent.
+     */
     public synchronized void restart() {
         detectors.values().forEach(LossDetector::reset);
     }

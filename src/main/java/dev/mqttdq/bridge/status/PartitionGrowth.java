@@ -21,7 +21,7 @@ final class PartitionGrowth {
         }
     }
 
-    /** A file also shrinks by a few pages now and then, which is no tooth. */
+    /** The smallest fall that counts as a tooth of the sawtooth. A file also shrinks by a few pages now and then. */
     private static final long MIN_FALL_BYTES = 32 << 10;
 
     private final long firstBacklog;
@@ -32,7 +32,7 @@ final class PartitionGrowth {
 
     private long deepestFall;
     private @Nullable Point firstPeak;
-    /** 0 until there are two peaks. */
+    /** The bytes per message along the line through the peaks; 0 until there are two peaks. */
     private double slopeOfPeaks;
 
     /** The recent growth starts here. It omits the oldest part, in which new files get their minimum size. */
@@ -63,7 +63,7 @@ final class PartitionGrowth {
     }
 
     private void recordPeak(long fall) {
-        // A much deeper fall shows that the earlier teeth were only ripples.
+        // A much deeper fall shows that the earlier ones were only small fluctuations, so start again from this peak.
         boolean similar = fall <= 2 * deepestFall;
         slopeOfPeaks = similar && firstPeak != null ? Math.max(0, firstPeak.slopeTo(latest)) : 0;
         if (slopeOfPeaks == 0) {

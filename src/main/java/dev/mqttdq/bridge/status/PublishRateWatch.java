@@ -15,10 +15,13 @@ public final class PublishRateWatch {
 
     private static final long SAMPLE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** They span five minutes. */
+    /** The number of samples that are compared. They span five minutes. */
     private static final int SAMPLES = 6;
 
-    /** Below this share of the rate, another limit holds the bridge back, such as a byte rate. */
+    /**
+     * The bridge counts as limited by {@code max_publish_rate} if it sends at least this share of it. Below that,
+     * another limit holds it back, such as a byte rate.
+     */
     private static final double SATURATED = 0.9;
 
     private record Sample(long atNanos, long packets, long backlog) {}
@@ -54,7 +57,7 @@ public final class PublishRateWatch {
         }
         Sample middle = samples.get(SAMPLES / 2);
         Sample first = samples.remove(0);
-        // A single burst raises the backlog in only one half of the period.
+        // Require growth in both halves of the period, because a single burst raises the backlog in only one.
         boolean grows = first.backlog < middle.backlog && middle.backlog < last.backlog;
         double allowed = rate * (last.atNanos - first.atNanos) / 1e9;
         if (grows && last.packets - first.packets >= Math.floor(SATURATED * allowed)) {

@@ -32,7 +32,7 @@ public record SourceReport(
                         .distinct()
                         .toList(),
                 sessionsLost + other.sessionsLost,
-                // All instances read the same counter.
+                // Take the maximum and not the sum, because all instances read the same counter of the broker.
                 Math.max(sourceDropped, other.sourceDropped),
                 echoes + other.echoes,
                 deadlineGapMs + other.deadlineGapMs);

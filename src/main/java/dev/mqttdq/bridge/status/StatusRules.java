@@ -92,7 +92,7 @@ public final class StatusRules {
         return isOnly(loss, finding, bridge) ? loss.sentence() : loss.sentence() + ". " + reason(finding, bridge);
     }
 
-    /** The reason as the plugin's API words it. */
+    /** The reason in the wording of the EMQX plugin's API. */
     public static @Nullable String pluginReason(BridgeSnapshot bridge) {
         return finding(bridge) == Finding.DISABLED
                 ? "Bridge disabled in config; workers stopped and queue purged"
@@ -233,7 +233,10 @@ public final class StatusRules {
                 && buffers.stream().anyMatch(buffer -> buffer.oldestAgeMs() > STALL_LIMIT.toMillis());
     }
 
-    /** Changes when the condition of the bridge changes, but not with the text of an error. */
+    /**
+     * The finding that decides the status. It changes when the condition of the bridge changes, but not with the text
+     * of an error.
+     */
     static Finding finding(BridgeSnapshot bridge) {
         if (!bridge.enabled()) {
             return anyProblem(bridge) == null ? Finding.DISABLED : Finding.NOT_PURGED;
@@ -330,7 +333,10 @@ public final class StatusRules {
         return losing != null && Losses.makesDeadLetters(losing.reason()) && keepsDeadLetters;
     }
 
-    /** A remote that answers with errors has not stalled, also if only rejected messages are left. */
+    /**
+     * Whether the remote rejects messages. A remote that responds with errors has not stalled, even if only rejected
+     * messages are left.
+     */
     private static boolean isRejecting(BridgeSnapshot bridge) {
         DeliveryProblem problem = remoteProblem(bridge);
         return problem != null && problem.cause() == DeliveryProblem.Cause.REJECTED;
@@ -365,7 +371,8 @@ public final class StatusRules {
     }
 
     /**
-     * The problem of the source session, or why the bridge does not run. A session reports a conflict as a warning too.
+     * The problem of the source session, or why the bridge does not run. It is classified as a client ID conflict if
+     * the session has also raised that warning.
      */
     static @Nullable DeliveryProblem bridgeProblem(BridgeSnapshot bridge) {
         String text = bridge.problem();
@@ -412,7 +419,7 @@ public final class StatusRules {
                 .orElse(null);
     }
 
-    /** Null if the finding does not come from a warning. */
+    /** The warning that has caused a finding; null if the finding does not come from a warning. */
     static @Nullable Warning warningBehind(Finding finding, BridgeSnapshot bridge) {
         return switch (finding) {
             case TASK_FAILED -> warning(bridge, WarningKind.TASK_FAILED);

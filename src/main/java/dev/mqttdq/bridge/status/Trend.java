@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * measured {@link PartitionGrowth}. A change of the bridge's condition discards the earlier rate. Thread-safe.
  *
  * <p>The first files of a slow source grow many times faster than its later ones: the journal is allocated, and nothing
- * is compressed yet. Its growth therefore counts only after two segments.
+ * is compressed yet. Its growth is therefore used only after it has written two segment files.
  */
 public final class Trend {
 
@@ -36,22 +36,36 @@ public final class Trend {
     /** A forecast beyond this is meaningless. */
     private static final Duration HORIZON = Duration.ofDays(30);
 
-    /** Younger messages are in transit, and no backlog. */
+    /**
+     * The bridge has a backlog only if its oldest message is at least this old. Younger messages are merely in transit.
+     */
     private static final Duration MIN_BACKLOG_AGE = Duration.ofSeconds(10);
 
     /** The samples are divided into this many periods, to tell steady writing from a single write. */
     private static final int PERIODS = 5;
 
-    /** A single write can straddle two periods, so a trend needs one more. */
+    /**
+     * Other programs must have filled the volume in this many periods to count as a trend. A single write can straddle
+     * two periods, so a trend needs three.
+     */
     private static final int PERIODS_OF_TREND = 3;
 
-    /** A source that adds this much has no time to wait for a better estimate. */
+    /**
+     * A source that adds this many bytes per second gets an early forecast, because its queue could fill up before a
+     * better estimate is available.
+     */
     private static final double FAST_BYTES_PER_SECOND = 10_000;
 
-    /** The journal of a partition is smaller. */
+    /**
+     * The bytes that a partition of such a fast source must have written for a forecast. This exceeds the size of its
+     * journal.
+     */
     private static final long MIN_MEASURED_BYTES = 1 << 20;
 
-    /** Two segments, and the journal, which takes a quarter of one. */
+    /**
+     * The bytes that any other partition must have written, in segments: two, plus the journal, which takes a quarter
+     * of one.
+     */
     private static final double MEASURED_SEGMENTS = 2.25;
 
     private static final long DEFAULT_SEGMENT_BYTES = 100 << 20;
@@ -84,7 +98,7 @@ public final class Trend {
             since = now.truncatedTo(ChronoUnit.SECONDS);
             samples.clear();
             if (current == Finding.STALLED) {
-                // All connections are up, so nothing else logs this.
+                // Log a stall here. All connections are up, so nothing else logs it.
                 log.warn("{}: {}", bridge.name(), bridge.statusReason());
             }
         }
@@ -107,7 +121,8 @@ public final class Trend {
         if (hasBacklog && seconds >= MIN_SPAN.toSeconds()) {
             double messagesPerSecond = (backlog - first.backlog()) / seconds;
             if (messagesPerSecond > 0) {
-                // Until then, only other programs can be seen to fill the volume.
+                // Until the bridge's own growth has been measured, forecast only from what other programs write to the
+                // volume.
                 double ownRate = isMeasured(bridge, freeBytes, messagesPerSecond) ? messagesPerSecond : 0;
                 double toLimit = secondsToLimit(bridge, ownRate);
                 double toFullVolume = freeBytes == 0 ? toLimit : secondsToFullVolume(last, ownRate);
@@ -129,7 +144,7 @@ public final class Trend {
         return bridge.with(new BacklogForecast(since, fullAt, fullCause, drainedAt, freeBytes, findingStarts));
     }
 
-    /** A finding keeps its start while others come and go. */
+    /** Records when each current finding began. A finding keeps that time while others come and go. */
     private void updateFindingStarts(BridgeSnapshot bridge, Instant now) {
         Map<String, Instant> current = new HashMap<>();
         for (BridgeFinding listed : bridge.findings()) {
@@ -171,7 +186,7 @@ public final class Trend {
         return false;
     }
 
-    /** Kafka has no segments, and reports no free space. */
+    /** The size of a segment file. It is 0 if the free space is unknown, as with Kafka, which has no such files. */
     private static long segmentBytes(long limitBytes, long freeBytes) {
         if (freeBytes == 0) {
             return 0;
@@ -223,7 +238,7 @@ public final class Trend {
         return Math.max(0, rates[periods - PERIODS_OF_TREND]);
     }
 
-    /** Null beyond the horizon. */
+    /** The time this many seconds from now; null if that is beyond {@link #HORIZON}. */
     private static @Nullable Instant after(double seconds, Instant now) {
         return seconds >= 0 && seconds <= HORIZON.toSeconds()
                 ? now.plusSeconds((long) seconds).truncatedTo(ChronoUnit.SECONDS)
