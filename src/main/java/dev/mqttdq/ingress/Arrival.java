@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 interface Arrival extends AppendListener {
 
-    /** The messages of one read, in order. They share one Spring Integration message, and so its cost. */
+    /**
+     * The messages of one read from the socket, in order. They travel as one Spring Integration message, so that its
+     * overhead is paid once for all of them.
+     */
     record Batch(List<Arrival> all) {}
 
     ApplicationMessage message();
@@ -19,6 +22,6 @@ interface Arrival extends AppendListener {
     @Nullable
     String key();
 
-    /** The message can never be stored, and is counted as dropped. */
+    /** Reports that the message can never be stored. It is counted as dropped. */
     void skip();
 }

@@ -31,7 +31,7 @@ record BrokerArrival(
 
     @Override
     public void failed(StorageException reason) {
-        // A message that is too large would fail again after each redelivery.
+        // Acknowledge a message that is too large, because it would fail again after each redelivery.
         finish(reason.kind() == StorageException.Kind.TOO_LARGE);
         receiver.failed(this, reason);
     }

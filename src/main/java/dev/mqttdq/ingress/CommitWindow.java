@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * is overdue.
  *
  * <p>A wait that ends with a single message has saved no write. After each such wait in a row, twice as many single
- * messages pass at once, so a publisher that awaits each acknowledgement keeps its speed.
+ * messages are passed on without waiting, so a publisher that awaits each acknowledgement keeps its speed.
  */
 final class CommitWindow {
 
@@ -28,19 +28,25 @@ final class CommitWindow {
     /** A message is overdue after this many average gaps. */
     private static final int OVERDUE_GAPS = 4;
 
-    /** Without a sign of a limit, a shorter silence is only irregular traffic. */
+    /**
+     * The shortest silence that closes the window if nothing suggests that the broker is at its limit. A shorter one is
+     * only irregular traffic.
+     */
     private static final long MIN_SILENCE_NANOS = Duration.ofMillis(100).toNanos();
 
     /**
-     * Bounds a stall however slow the source was before. A default queue of 1,000 messages outlasts it at up to 1,000
-     * per second.
+     * The longest silence before the window closes, however slow the source was before. A broker's default queue of
+     * 1,000 messages does not overflow in this time at up to 1,000 messages per second.
      */
     private static final long MAX_SILENCE_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** A larger batch would save no further writes. */
+    /** The window closes at this size, because a larger batch would save no further writes. */
     private static final long MAX_BYTES = 128 * 1024;
 
-    /** Bounds the writes that are not saved when a lone publisher gets company. */
+    /**
+     * The most single messages in a row that pass without waiting. It bounds the extra writes when further publishers
+     * join a lone one.
+     */
     private static final int MAX_SKIPPED_WAITS = 64;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -73,7 +79,7 @@ final class CommitWindow {
         committedAt = loop.nanoTime();
     }
 
-    /** Zero passes all messages on at once. */
+    /** Sets how long messages are collected. Zero passes all messages on at once. */
     synchronized void setInterval(Duration interval) {
         intervalNanos = interval.toNanos();
         commitIfDue();
@@ -158,7 +164,10 @@ final class CommitWindow {
         return unacknowledged == 0 ? rest : Math.min(rest, overdueAfterNanos() - (now - lastUnacknowledgedAt));
     }
 
-    /** A smaller limit than the common one shows as a count that is reached again right after each commit. */
+    /**
+     * Whether the broker has probably stopped at its in-flight limit. A limit below the common one shows as a number of
+     * unacknowledged messages that is reached again right after each commit.
+     */
     private boolean isLikelyAtLimit() {
         return unacknowledged >= COMMON_LIMIT
                 || (previouslyUnacknowledged > 0

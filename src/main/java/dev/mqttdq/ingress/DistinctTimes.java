@@ -6,12 +6,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Gives each message of a topic its own millisecond, because a database keeps one point per topic and time. The time is
- * stored with the message, so a duplicate repeats it. Thread-safe.
+ * Gives each message of a topic its own millisecond of arrival, because a time series database keeps only one point per
+ * topic and time. The time is stored with the message, so a duplicate repeats it. Thread-safe.
  */
 final class DistinctTimes {
 
-    /** Enough for the 1,000 messages that mosquitto holds by default. A larger burst on one topic shares times. */
+    /**
+     * How far a time may be moved ahead. That is enough for the 1,000 messages that mosquitto holds by default. In a
+     * larger burst on one topic, some messages share a time.
+     */
     private static final long MAX_LEAD_MILLIS = 1_000;
 
     /** The last time of each topic, until it has passed. The least recently used topic is first. */
@@ -29,7 +32,8 @@ final class DistinctTimes {
     private void forgetPassedTimes(long now) {
         for (Iterator<Long> times = lastTimes.values().iterator(); times.hasNext(); ) {
             long time = times.next();
-            // With Kafka, the clock can step back. A time far ahead would then keep all later entries.
+            // Also remove a time that is far ahead, which happens when the clock steps back with Kafka. It would
+            // otherwise keep all later entries from being removed.
             if (time >= now && time <= now + 2 * MAX_LEAD_MILLIS) {
                 return;
             }

@@ -10,14 +10,18 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Examines the messages that carry this site's tag and the tagged content. Such a message on another topic is either an
- * echo whose topic a broker has rewritten, or a reply with the payload of its request. It counts as a reply only with
- * evidence, because a forwarded echo can loop. Thread-safe.
+ * Decides whether a message is an <i>echo</i>: one that this site has forwarded and that has come back. It examines the
+ * messages that carry this site's {@link SiteTag} and still have the tagged content. Such a message on another topic is
+ * either an echo whose topic a broker has rewritten, or a reply with the payload of its request. It counts as a reply
+ * only with evidence, because a forwarded echo can loop. Thread-safe.
  */
 public final class Echoes {
 
     private static final int MAX_REMEMBERED = 4_096;
-    /** A tag that is further in the future may come from an earlier run with a wrong clock. */
+    /**
+     * A tag whose time is further in the future than this is no sign of another instance, because it may come from an
+     * earlier run with a wrong clock.
+     */
     private static final long MAX_CLOCK_LEAD_SECONDS = Duration.ofMinutes(5).toSeconds();
 
     private final ClientRuntime runtime;
@@ -34,7 +38,7 @@ public final class Echoes {
         startNanos = runtime.loop().nanoTime();
     }
 
-    /** Returns whether to skip a message that has passed the site, and counts it if so. */
+    /** Returns whether to skip a message that carries this site's tag, and counts it if so. */
     public synchronized boolean skips(String site, String topic, MessageProperties properties) {
         SiteTag tag = Hops.tagOf(site, properties);
         if (tag != null) {
@@ -60,13 +64,14 @@ public final class Echoes {
     }
 
     /**
-     * An earlier run of this instance has another ID too, but it cannot have forwarded anything since this one started.
+     * Whether another running instance has added the tag. An earlier run of this instance has another ID too, so the
+     * tag must also be from after this one started.
      */
     private boolean isOfAnotherInstance(SiteTag.Run run) {
         if (run.id() == runtime.network().runId()) {
             return false;
         }
-        // Counted back from now, so that it follows a correction of the clock.
+        // Compute the start from the present time and the uptime, so that it follows a correction of the clock.
         Duration uptime = Duration.ofNanos(runtime.loop().nanoTime() - startNanos);
         long started = runtime.systemClock().instant().minus(uptime).getEpochSecond();
         return run.epochSecond() > started

@@ -49,7 +49,7 @@ public final class EnqueueCounter {
         drops = other.drops;
     }
 
-    /** The same for packets that are not stored themselves. */
+    /** A counter that records no latency, for packets that are not stored themselves, such as batches. */
     public EnqueueCounter withoutLatency() {
         return new EnqueueCounter(this);
     }

@@ -8,8 +8,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the messages of a session to the {@link CommitWindow}, or holds them while older ones arrive from a previous
- * session. They stay unacknowledged, and count against the receive budget. Thread-safe.
+ * Passes the messages of a broker session to the {@link CommitWindow}. While a previous session with another client ID
+ * is being drained, it holds them in memory instead, so that the older messages of that session are stored first. Held
+ * messages stay unacknowledged, and count against the receive budget. Thread-safe.
  */
 final class HeldArrivals {
 

@@ -71,7 +71,7 @@ public final class InboundFlow {
     private final IntegrationFlowRegistration registration;
     private boolean stopped;
 
-    /** A flow whose warnings and counts end with it. */
+    /** Creates a flow whose warnings and counts are not kept beyond its own life. */
     public InboundFlow(String name, LocalSubscription subscription, Target target, Context context) {
         this(
                 name,
@@ -142,7 +142,7 @@ public final class InboundFlow {
         stopped = true;
         try {
             flows.remove(registration);
-            // The adapter disconnects on the loop, which the caller may close next.
+            // Wait for the loop, because the adapter disconnects there, and the caller may close the loop next.
             loop.executeAndWait(() -> {}, DISCONNECT_TIMEOUT);
         } finally {
             heap.leave();

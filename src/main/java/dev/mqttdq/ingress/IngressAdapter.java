@@ -35,14 +35,17 @@ public final class IngressAdapter extends SourceAdapter {
 
     private static final Duration DRAIN_POLL = Duration.ofMillis(10);
 
-    /** One idle poll is not enough, because the connection may still hold decoded messages. */
+    /**
+     * How many further polls must find the flow idle. One idle poll is not enough, because the connection may still
+     * hold decoded messages.
+     */
     private static final int EXTRA_IDLE_POLLS = 2;
 
     private final SessionContext context;
 
     private final Receiver receiver;
 
-    /** That receiver, and those of previous sessions. */
+    /** The receiver of the current session, and those of previous sessions. */
     private final List<Receiver> receivers = new CopyOnWriteArrayList<>();
 
     private final SessionHandover sessions;
@@ -83,7 +86,7 @@ public final class IngressAdapter extends SourceAdapter {
         loop.execute(() -> session().brokerIsReachable());
     }
 
-    /** Whether the next connect waits for the connect budget. */
+    /** Whether the next connect is delayed by the connect budget, which limits how often a client ID reconnects. */
     public boolean waitsForBudget() {
         return session().waitsForBudget();
     }
@@ -98,7 +101,10 @@ public final class IngressAdapter extends SourceAdapter {
         context.retained().setPolicy(policy);
     }
 
-    /** Makes the sessions prove the age of their messages, unless it is zero. Call it before the start. */
+    /**
+     * Sets the bridge's {@code deadline}. Unless it is zero, the sessions then establish the age of each message (see
+     * {@link SourceDeadline}). Call it before the start.
+     */
     public void setDeadline(Duration deadline) {
         this.deadline = deadline;
     }
@@ -113,7 +119,7 @@ public final class IngressAdapter extends SourceAdapter {
         return session().isAwaitingReplay();
     }
 
-    /** Call it on the loop. */
+    /** Identifies the current period without a gap in the subscriptions. Call it on the loop. */
     public RetainedMessages.Epoch epoch() {
         return context.retained().epoch();
     }
@@ -196,7 +202,7 @@ public final class IngressAdapter extends SourceAdapter {
         try {
             loop.await(idle, timeout);
         } finally {
-            // Ends the polling, because a queue keeps its loop for the next flow.
+            // Cancel the futures to end the polling, because a message queue keeps its loop for the next flow.
             acknowledged.cancel(false);
             idle.cancel(false);
         }
@@ -216,7 +222,10 @@ public final class IngressAdapter extends SourceAdapter {
         }
     }
 
-    /** Polls, so that slow storage is reported while a message is waiting and not only afterwards. */
+    /**
+     * Checks the session once a second. Polling lets slow storage be reported while a message is still waiting, and not
+     * only afterwards.
+     */
     private void scheduleCheck() {
         loop.schedule(CHECK_INTERVAL, () -> {
             if (session().connection() != null && !receiver.isHolding()) {

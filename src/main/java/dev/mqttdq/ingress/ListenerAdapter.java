@@ -25,12 +25,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The adapter for the listener as a source. There is no session to keep: while the flow is detached, the listener holds
- * its publishers back. The listener also bounds the memory, and acknowledges.
+ * The adapter for the built-in MQTT listener as a source. There is no session to keep: while this flow is not attached
+ * to the listener, the listener makes its publishers wait. The listener also bounds the memory and sends the
+ * acknowledgements.
  */
 final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
-    /** The listener may have looked this flow up just before it was detached. */
+    /**
+     * How long a drain waits before it looks at the pending messages, because the listener may have looked this flow up
+     * just before it was detached.
+     */
     private static final Duration DRAIN_POLL = Duration.ofMillis(10);
 
     private final ListenerSources sources;
@@ -44,7 +48,7 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
     /** Whether messages waited for room in the queue at the last check. */
     private volatile boolean blocking;
 
-    /** Guarded by this, like the following fields. */
+    /** Whether the flow is started. This and the following fields are guarded by this. */
     private boolean started;
 
     /** Null unless the flow is draining. Completes when the listener has handed over the last messages and wills. */
@@ -161,7 +165,10 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
                 warnings);
     }
 
-    /** The listener routes by the configuration, so it has been waiting for this flow already. */
+    /**
+     * Completes at once. The listener routes by the configuration, so it has already kept the messages for this flow
+     * waiting.
+     */
     @Override
     public CompletableFuture<Void> subscribed() {
         return CompletableFuture.completedFuture(null);
@@ -196,7 +203,8 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
         monitor.clearConditions();
         started = true;
         if (leaving == null) {
-            // A predecessor that never started was not stopped either.
+            // Clear a drain that an earlier flow of this name has left behind. If that flow never started, it was never
+            // stopped either.
             sources.endDrain(subscription.bridge());
         }
         updateAttachment();
@@ -240,7 +248,10 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
         loop.await(idle, timeout);
     }
 
-    /** Messages that are not stored yet may never get an outcome, so their publishers have to send them again. */
+    /**
+     * Detaches the flow, and fails the messages that are not stored yet. They may never get an outcome, so their
+     * publishers have to send them again.
+     */
     @Override
     protected synchronized void doStop() {
         started = false;

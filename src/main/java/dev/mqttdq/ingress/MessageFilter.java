@@ -43,7 +43,7 @@ final class MessageFilter {
     /** Filters of an earlier configuration, for which the session may still deliver messages. */
     private final TopicFilters earlierFilters;
 
-    /** The filters that name a queue of the broker, until a message shows that it exists. */
+    /** The {@code $queue/} filters for which no message has shown yet that the broker really has such a queue. */
     private final List<TopicFilter> unprovenQueues = new ArrayList<>();
 
     private volatile BooleanSupplier storeQos0 = () -> true;
@@ -149,8 +149,9 @@ final class MessageFilter {
             return true;
         }
         if (earlierFilters.matches(topic)) {
-            // While configurations differ, an earlier filter may be the one that another instance wants. A queue at the
-            // broker deletes an acknowledged message for all its consumers.
+            // Keep the message in two cases. While the instances have different configurations, the earlier filter may
+            // be the one that another instance wants. And a queue at the broker deletes an acknowledged message for all
+            // its consumers, so dropping it here would lose it.
             boolean needed = !sessions.callbacks().mayUnsubscribe()
                     || wanted.filter().hasBrokerQueue()
                     || earlierFilters.hasBrokerQueue();

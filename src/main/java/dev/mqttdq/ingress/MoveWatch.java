@@ -9,8 +9,9 @@ import dev.mqttdq.mqtt.SubscribingConnection;
 import java.util.List;
 
 /**
- * Reports a {@link TopicMove} that cannot finish, and finishes one when the session has caught up. Belongs to the
- * session's loop.
+ * Watches a {@link TopicMove}, in which a bridge keeps accepting topics that an edit has given to another bridge. It
+ * warns if the move cannot finish, and finishes it when the session has received its backlog. Belongs to the session's
+ * loop.
  */
 final class MoveWatch {
 

@@ -6,9 +6,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. The
- * packet ID alone would do by the specification. The DUP flag and a checksum are compared too, so that a broker that
- * reuses an ID early cannot cause a loss. Bounded by the number of packet IDs; belongs to the session's I/O thread.
+ * Recognizes a QoS 2 message that the broker redelivers on a resumed session because our PUBREC did not reach it. By
+ * the specification, the packet ID alone would be enough. The DUP flag and a checksum are compared too, so that a
+ * broker that reuses an ID early cannot cause a loss. Its memory is bounded by the number of packet IDs. Belongs to the
+ * session's I/O thread.
  */
 final class Qos2Deduplicator {
 
@@ -16,7 +17,7 @@ final class Qos2Deduplicator {
 
     private final Map<Integer, Unreleased> byPacketId = new HashMap<>();
 
-    /** If this is a redelivery, its ticket completes together with the original's. */
+    /** Whether this packet is a redelivery. If so, it is acknowledged as soon as the original is stored. */
     boolean isRedelivery(InboundPublish publish, AckSequence.Ticket ticket) {
         if (publish.qos() != Qos.EXACTLY_ONCE) {
             return false;

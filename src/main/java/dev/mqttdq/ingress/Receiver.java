@@ -123,7 +123,10 @@ final class Receiver implements Intake {
         deadline = proof;
     }
 
-    /** Null without a deadline, and if the age of messages is unknown. */
+    /**
+     * The record key that stores the earliest moment at which the message can have reached the broker. Null if the
+     * bridge has no deadline, or if the message's age is unknown.
+     */
     private @Nullable String deadlineKey(InboundPublish publish) {
         SourceDeadline proof = deadline;
         Moment earliest = proof == null ? null : proof.earliestArrival(publish);
@@ -133,14 +136,14 @@ final class Receiver implements Intake {
     @Override
     public Optional<Long> oldestSinceNanos() {
         AckSequence sequence = acknowledgements;
-        // The sequence of a closed connection never empties.
+        // Ignore the sequence of a closed connection, because it never empties.
         if (sequence == null || sequence.connection() != session.get().connection()) {
             return Optional.empty();
         }
         return sequence.oldestSinceNanos();
     }
 
-    /** During a handover, two connections share the filter. */
+    /** Locks the filter, because two connections share it while a previous session is being drained. */
     private void receive(
             SubscribingConnection connection, List<InboundPublish> publishes, Qos2Deduplicator unreleased) {
         synchronized (filter) {

@@ -65,7 +65,7 @@ public abstract class SourceAdapter extends MessageProducerSupport {
         return Optional.empty();
     }
 
-    /** Completes once no later message is missed. */
+    /** Completes once the source keeps every further message for this flow. */
     public abstract CompletableFuture<Void> subscribed();
 
     /**

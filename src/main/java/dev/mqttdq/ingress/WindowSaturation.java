@@ -7,7 +7,10 @@ package dev.mqttdq.ingress;
  */
 final class WindowSaturation {
 
-    /** A full queue of 1,000 messages spans at least three whole blocks. */
+    /**
+     * The number of messages over which one peak is measured. A full broker queue of 1,000 messages spans at least
+     * three whole blocks.
+     */
     private static final int BLOCK = 250;
 
     private static final int BLOCKS = 3;
@@ -23,7 +26,10 @@ final class WindowSaturation {
     private int ceiling;
     private int blocksAtCeiling;
 
-    /** Records a batch. Returns the ceiling when it has held for long enough, otherwise 0. */
+    /**
+     * Records a batch. Returns the peak number of unacknowledged messages if it has stayed the same for long enough,
+     * and otherwise 0.
+     */
     int received(int batch, int unacknowledged) {
         messages += batch;
         peak = Math.max(peak, unacknowledged);

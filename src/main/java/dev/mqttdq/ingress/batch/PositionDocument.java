@@ -16,9 +16,10 @@ import tools.jackson.databind.json.JsonMapper;
  * A snapshot of all {@link StreamPositions}, or an update with some of them. Version 1 has only snapshots, and lacks
  * the nullable fields.
  *
- * @param generation random for each snapshot, and repeated by its updates
+ * @param generation an ID that is random for each snapshot, and that its updates repeat
  * @param listenOnly the bridge's setting, which is needed to drain its session after it was removed
- * @param endOffsets of each partition when the document was written; later messages carry their positions in their keys
+ * @param endOffsets the end offset of each partition when the document was written. Later messages carry their
+ *     positions in their keys.
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonPropertyOrder({"version", "generation", "listen_only", "end_offsets", "streams"})

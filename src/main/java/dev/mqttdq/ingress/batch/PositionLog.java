@@ -21,10 +21,10 @@ final class PositionLog {
 
     private static final Logger log = LoggerFactory.getLogger(PositionLog.class);
 
-    /** The least that a write costs. */
+    /** The smallest cost of a write, because the disk writes whole pages. */
     private static final int PAGE_BYTES = 4 << 10;
 
-    /** These two bound the space of the updates, including outdated ones. */
+    /** These two limits bound the disk space that the updates take, including outdated ones. */
     private static final int MAX_UPDATES = 512;
 
     private static final int MAX_UPDATE_BYTES = 64 << 10;
@@ -35,7 +35,7 @@ final class PositionLog {
     private final String bridge;
     private final RandomGenerator random;
 
-    /** Null if the next write must be a snapshot. */
+    /** The random ID of the current snapshot, which its updates repeat; null if the next write must be a snapshot. */
     private @Nullable String generation;
 
     private List<Long> endOffsets = List.of();
@@ -51,7 +51,9 @@ final class PositionLog {
         return PositionStore.GROUP + "/" + bridge + ".json";
     }
 
-    /** No bridge name contains a dot. */
+    /**
+     * The key of an update. It cannot equal the snapshot key of another bridge, because no bridge name contains a dot.
+     */
     private static String updateKey(String bridge, int number) {
         return PositionStore.GROUP + "/" + bridge + "." + number + ".json";
     }
@@ -82,7 +84,7 @@ final class PositionLog {
         }
     }
 
-    /** Blocks. */
+    /** Deletes the snapshot and all updates. Blocks. */
     static void delete(Catalog catalog, String bridge) {
         catalog.list(PositionStore.GROUP).stream()
                 .filter(key -> key.startsWith(PositionStore.GROUP + "/" + bridge + "."))
@@ -117,7 +119,10 @@ final class PositionLog {
         return new PositionDocument(PositionDocument.VERSION, generation, listenOnly, endOffsets, streams).encode();
     }
 
-    /** The last write may be missing, so no update can follow it. */
+    /**
+     * Reports that the last write has failed. It may be missing on disk, so the next write is a snapshot and not an
+     * update.
+     */
     void failed() {
         generation = null;
     }

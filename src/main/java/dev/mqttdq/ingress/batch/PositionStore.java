@@ -18,10 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link StreamPositions} of a bridge durable. A position is first stored in the key of its message, and so
- * atomically with it. It is then copied to the {@link PositionLog}, and until then the partition holds the message
- * back, because its key is gone once it is settled. After a crash, the documents and the keys behind them give all
- * positions. Belongs to the ingress loop.
+ * Keeps the {@link StreamPositions} of a bridge durable, by which it recognizes the messages of a repeated batch. A
+ * message's position is first stored in its record key, and so atomically with it. It is then copied to the
+ * {@link PositionLog}. Until then the partition <i>holds</i> the message, which means that it does not deliver it,
+ * because the key is gone once the message is delivered. After a crash, the documents and the keys of the later
+ * messages give all positions. Belongs to the ingress loop.
  */
 public final class PositionStore {
 
@@ -32,7 +33,7 @@ public final class PositionStore {
 
     private static final Pattern KEY = Pattern.compile("batch (\\d{1,5}) (\\S+) (\\d{1,16})(?: (\\d{1,16}))?");
 
-    /** This exceeds what one commit can append to a partition. */
+    /** The most messages of a partition that are read after a crash. This exceeds what one commit can append to it. */
     private static final int MAX_RECOVERED = 3 * BatchHeader.MAX_MESSAGES;
 
     private static final int READ_MESSAGES = 1_000;
@@ -47,7 +48,10 @@ public final class PositionStore {
     private final RepeatedWarning failures;
     private List<Long> endOffsets = List.of();
 
-    /** If nothing says otherwise, a receipt is the greater risk. */
+    /**
+     * Whether the bridge sends no receipts. It is true until it is set or loaded, because a receipt that should not be
+     * sent is a greater risk than a missing one.
+     */
     private boolean listenOnly = true;
 
     private volatile CompletableFuture<?> writing = CompletableFuture.completedFuture(null);
@@ -83,7 +87,8 @@ public final class PositionStore {
     }
 
     /**
-     * The batch topic is the start of the message's topic, so its length identifies it.
+     * The record key that stores a message's position. It holds only the length of the batch topic, which is enough
+     * because the message's topic starts with that topic.
      *
      * @param settledBelow 0, or a {@link StreamPositions.Stream#settledBelow} that no document has yet
      */
@@ -129,8 +134,9 @@ public final class PositionStore {
     }
 
     /**
-     * Stops at the first missing message. It is stored again, and so must be all after it, or it would overwrite newer
-     * values.
+     * Reads the positions from the keys of consecutive messages, and stops at the first gap in the offsets. The missing
+     * message will be stored again when its batch is resent. So must all later ones, or it would arrive after them and
+     * overwrite newer values.
      */
     private CompletableFuture<Void> recover(PartitionQueue partition, long from, long end) {
         return partition

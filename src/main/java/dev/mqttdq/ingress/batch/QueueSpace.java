@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides whether a partition can take a message without dropping an older one, whose sender may have a receipt for it.
- * One batch topic may add only as much as it leaves free, so a site with a backlog does not starve the others. Belongs
- * to the ingress loop.
+ * Decides whether a partition can take a message without dropping an older one, for which the sender may already have a
+ * receipt, and so no copy. One batch topic may add only as many bytes as then remain free, so a site with a backlog
+ * does not starve the others. Belongs to the ingress loop.
  */
 final class QueueSpace {
 
@@ -36,10 +36,12 @@ final class QueueSpace {
     /** Reads the sizes of the partitions. No append may be pending. */
     void beginCommit(long maxTotalBytes, long nowNanos) {
         for (int index = 0; index < used.length; index++) {
-            // Both are upper bounds of the size that the limit applies to. The files also hold settled messages.
+            // Take the smaller of two upper bounds of the size that the limit applies to. The size of the files is too
+            // high because they also hold delivered messages.
             PartitionSnapshot now = partitions.get(index).snapshot();
             used[index] = Math.min(now.bytesOnDisk(), now.liveBytes() + now.messages() * MAX_FILE_OVERHEAD);
-            // An automatic limit can be higher or lower. The eighth is for the file overhead of this commit.
+            // Prefer the partition's own limit, because an automatic one can be higher or lower than the configured
+            // size. An eighth is reserved for the file overhead of this commit.
             boolean isKnown = now.limitBytes() > 0 && now.limitBytes() < Long.MAX_VALUE;
             long limit = isKnown ? now.limitBytes() : maxTotalBytes;
             capacity[index] = limit - Math.min(limit, maxTotalBytes) / 8;
@@ -50,7 +52,10 @@ final class QueueSpace {
         }
     }
 
-    /** An empty partition takes any message, so that a large one cannot block its sender for ever. */
+    /**
+     * Whether a message of this size may be added. An empty partition accepts any message, so that a large one cannot
+     * block its sender for ever.
+     */
     boolean fits(String batchTopic, int partition, long bytes) {
         long[] added = addedByTopic.get(batchTopic);
         long share = added == null ? 0 : Math.min(added[partition], used[partition]);

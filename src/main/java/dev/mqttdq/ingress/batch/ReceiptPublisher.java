@@ -29,8 +29,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes receipts at the source, on a connection that opens with the first one. Receipts are cumulative, so only the
- * latest of each stream waits, and a lost one costs the sender at most a resend. Belongs to the ingress loop.
+ * Publishes receipts at the source, which tell the sender of batches what is stored here. The connection opens with the
+ * first receipt. Receipts are cumulative, so only the latest of each stream waits, and a lost one costs the sender at
+ * most a resend. Belongs to the ingress loop.
  */
 final class ReceiptPublisher implements ConnectionListener<PublishingConnection> {
 
@@ -78,7 +79,8 @@ final class ReceiptPublisher implements ConnectionListener<PublishingConnection>
             }
             Map<String, Receipt.StreamReport> ofTopic =
                     pending.computeIfAbsent(batchTopic, any -> new LinkedHashMap<>());
-            // One refusal for each topic, whose cause would otherwise make the receipt too large.
+            // Keep only one refusal for each topic. Each has the text of its cause, so many would make the receipt too
+            // large.
             String gap = entry.gap() == null ? "" : " gap";
             String kind = entry.refused() != null ? " refused" : entry.id() + gap;
             if (ofTopic.put(kind, entry) == null) {

@@ -16,8 +16,10 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The positions that a bridge has stored of each stream, by batch topic. It is bounded, and whatever it forgets can
- * only cause a duplicate. Not thread-safe.
+ * Records which messages a bridge has stored from the batches that it receives, so that it can skip duplicates. A
+ * <i>stream</i> is the messages of one partition of a sender, a <i>position</i> numbers a message within its stream,
+ * and a <i>section</i> is the part of a batch that belongs to one stream. The memory is bounded, and whatever this
+ * class forgets can only cause a duplicate. Not thread-safe.
  */
 final class StreamPositions {
 
@@ -26,7 +28,9 @@ final class StreamPositions {
     /** Twice the streams that a sender can use at once. It keeps one site from evicting the others. */
     static final int MAX_STREAMS_PER_TOPIC = 2 * BatchHeader.MAX_STREAMS;
 
-    /** Bounds the memory, because a topic can have 65,535 characters. */
+    /**
+     * The limit on the total length of all topics. It bounds the memory, because one topic can have 65,535 characters.
+     */
     static final int MAX_TOPIC_CHARS = 2 << 20;
 
     private static final int MAX_RANGES = 16;
@@ -39,20 +43,26 @@ final class StreamPositions {
         private final String topic;
         private final String id;
 
-        /** Covered by sections that were stored whole. Only these continue the stream and are confirmed. */
+        /**
+         * The positions of the sections that were stored completely. Only these continue the stream and are confirmed
+         * in receipts.
+         */
         private PositionSet complete = new PositionSet();
 
-        /** Stored without the rest of their section: found on disk after a crash, or previewed to release 0.16.0. */
+        /**
+         * The positions that are stored without the rest of their section: found on disk after a crash, or sent ahead
+         * of their turn as a preview to release 0.16.0.
+         */
         private PositionSet partial = new PositionSet();
 
         private long seenAtMillis;
 
-        /** A sender that waits for receipts has declared all positions below this one settled. */
+        /** A sender that waits for receipts has declared that it will not send any position below this one again. */
         private long settledBelow;
 
         /**
-         * The streams that its topic has begun since this one was last used. Many show that its sender has restarted
-         * and left it.
+         * The number of streams that began on its topic since this one was last used. A high number shows that the
+         * sender has restarted and abandoned this stream.
          */
         private int successors;
 
@@ -70,8 +80,8 @@ final class StreamPositions {
         }
 
         /**
-         * Records the arrival of a section whose sender waits for receipts. Returns whether it supersedes a missing
-         * message.
+         * Records the arrival of a section whose sender waits for receipts. Returns whether the section shows that the
+         * sender has gone on without an earlier message that is missing here.
          */
         boolean awaitsReceipt(BatchHeader.Section section) {
             long first = section.covered().first();
@@ -148,7 +158,7 @@ final class StreamPositions {
         Stream stream = ofTopic.get(id);
         if (stream == null) {
             ofTopic.values().forEach(earlier -> earlier.successors++);
-            // The streams of a topic share one copy of it.
+            // Reuse the topic string of an earlier stream, so that it is in memory only once.
             stream = new Stream(ofTopic.isEmpty() ? topic : first(ofTopic).topic, id);
             ofTopic.put(id, stream);
             size++;
@@ -179,7 +189,7 @@ final class StreamPositions {
     private Stream highest(ToIntFunction<Stream> rank, Stream except) {
         Stream found = null;
         for (Map<String, Stream> ofTopic : byTopic.values()) {
-            // No other stream of its topic has more successors.
+            // Only the least recently used stream of a topic is a candidate, because no other has more successors.
             Stream oldest = first(ofTopic);
             if (!oldest.equals(except) && (found == null || rank.applyAsInt(oldest) > rank.applyAsInt(found))) {
                 found = oldest;

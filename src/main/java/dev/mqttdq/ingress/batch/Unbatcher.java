@@ -52,8 +52,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Unpacks received batches into the partitions, and stores each message once. It works in commits: unpack the waiting
  * batches, append their new messages, save the positions, then acknowledge the batches and send their receipts. A
- * receipt promises delivery, so messages for which there is no {@link QueueSpace} stay with a sender that waits for
- * one. A receiver that only listens sends no receipts, and treats each batch like one whose sender wants none.
+ * <i>receipt</i> tells the sender that messages are stored here, so that it deletes them. Messages for which there is
+ * no {@link QueueSpace} therefore get none, and stay with a sender that waits for receipts. A receiver that only
+ * listens sends no receipts, and treats each batch like one whose sender wants none.
  *
  * <p>Belongs to the ingress loop, so that no I/O thread unpacks. Any thread may call the public methods.
  */
@@ -61,10 +62,13 @@ public final class Unbatcher {
 
     private static final Logger log = LoggerFactory.getLogger(Unbatcher.class);
 
-    /** A commit takes no further batch beyond this weight, or beyond {@link BatchHeader#MAX_MESSAGES}. */
+    /**
+     * A commit takes no further batch once its messages use this much memory, or number
+     * {@link BatchHeader#MAX_MESSAGES}.
+     */
     private static final long COMMIT_WEIGHT = 2 << 20;
 
-    /** The weight of unpacking a batch, however small it is. */
+    /** What each batch adds to the weight of a commit for the work of unpacking it, however small it is. */
     private static final long BATCH_WEIGHT = 1 << 10;
 
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -89,7 +93,10 @@ public final class Unbatcher {
             Consumer<BatchStats> stats,
             SourceMonitor monitor) {}
 
-    /** @param resent true for a dead letter, whose place in its stream has passed */
+    /**
+     * @param resent true for a batch that an operator has resent from the dead letters, and that is therefore out of
+     *     order in its stream
+     */
     private record Received(ApplicationMessage batch, AppendListener listener, boolean resent, long atNanos) {}
 
     private final LocalSubscription subscription;
@@ -103,7 +110,7 @@ public final class Unbatcher {
     private final RepeatedWarning gaps;
     private final long maxUnpackedBytes;
 
-    /** The source's receive budget bounds it. */
+    /** The batches that wait for a commit. The source's receive budget bounds their size. */
     private final Deque<Received> waiting = new ArrayDeque<>();
 
     private boolean busy = true;
@@ -155,12 +162,12 @@ public final class Unbatcher {
         Received received = new Received(batch, listener, resent, loop.nanoTime());
         loop.execute(() -> {
             waiting.add(received);
-            // Later, so that the batches of one read share a commit.
+            // Commit in a later task, so that the batches of one read share a commit.
             loop.execute(this::commitNext);
         });
     }
 
-    /** Keeps the excluded messages that are moving to another bridge. */
+    /** Makes it keep the excluded messages whose topics an edit is moving to another bridge. */
     public void follow(TopicMove topics) {
         move = topics;
     }
@@ -171,14 +178,17 @@ public final class Unbatcher {
     }
 
     /**
-     * Above this size a partition would drop its oldest messages, so senders that wait for receipts are held back
-     * before it.
+     * Sets the size above which a partition would drop its oldest messages. Senders that wait for receipts are held
+     * back before it is reached.
      */
     public void limitPartitionsTo(long maxTotalBytes) {
         maxPartitionBytes = maxTotalBytes;
     }
 
-    /** Call it before {@link #start}. Otherwise the bridge's last setting applies. */
+    /**
+     * Sets whether it sends no receipts. Call it before {@link #start}; otherwise the bridge's last saved setting
+     * applies.
+     */
     public void listenOnly(boolean listenOnly) {
         loop.execute(() -> positions.setListenOnly(listenOnly));
     }
@@ -193,13 +203,16 @@ public final class Unbatcher {
         if (stopped) {
             return;
         }
-        // Tasks of the loop, because a future would hide what they throw.
+        // Continue in tasks of the loop, and not in stages of the future, which would hide their exceptions.
         var unused = step.get()
                 .whenComplete((done, failure) ->
                         loop.execute(failure == null ? then : () -> retryLater(failure, () -> retrying(step, then))));
     }
 
-    /** A partition that cannot be read reports that itself, in the bridge's status. */
+    /**
+     * Schedules a retry. A storage failure is logged only at debug level, because the partition reports it in the
+     * bridge's status.
+     */
     private void retryLater(Throwable failure, Runnable retry) {
         loop.schedule(RETRY, retry);
         Throwable cause =
@@ -233,11 +246,14 @@ public final class Unbatcher {
         commit.append();
     }
 
-    /** Batches that are not acknowledged yet stay with the broker. Blocks; stop the inbound flow first. */
+    /**
+     * Stops unpacking. Batches that are not acknowledged yet stay with the broker. This blocks; stop the inbound flow
+     * first.
+     */
     public void stop() throws InterruptedException {
         stopped = true;
         loop.executeAndWait(receipts::stop, STOP_TIMEOUT);
-        // The next instance of the bridge reads the document.
+        // Wait for the last write of the positions, because the bridge reads them when it starts again.
         loop.await(positions.writing(), STOP_TIMEOUT);
     }
 
@@ -277,7 +293,8 @@ public final class Unbatcher {
                 refuse(received, e.header(), String.valueOf(e.getMessage()));
                 return;
             } catch (RuntimeException | OutOfMemoryError e) {
-                // The broker would deliver it again after a restart, so it must not stop the other sites.
+                // Dead-letter the batch. The broker would deliver it again after each restart, so it would otherwise
+                // stop the batches of all other sites.
                 log.error("{}: cannot unpack a batch for {}", subscription.bridge(), Printable.of(topic), e);
                 weight += COMMIT_WEIGHT;
                 refuse(received, null, "unpacking failed with " + e.getClass().getSimpleName());
@@ -290,7 +307,11 @@ public final class Unbatcher {
             add(received, batch);
         }
 
-        /** @param header null if it is unknown or unreliable, in which case the sender learns nothing */
+        /**
+         * Dead-letters an invalid batch, and tells its sender if that waits for receipts.
+         *
+         * @param header null if it is unknown or unreliable, in which case the sender learns nothing
+         */
         private void refuse(Received received, @Nullable BatchHeader header, String cause) {
             String topic = received.batch.topic();
             target.enqueued().drop(DropReason.INVALID_BATCH, topic, cause);
@@ -310,7 +331,8 @@ public final class Unbatcher {
         private void add(Received received, BatchCodec.Batch batch) {
             String topic = received.batch.topic();
             BatchHeader header = batch.header();
-            // The sender of a dead letter no longer waits for it.
+            // Whether the sender keeps the messages until it gets a receipt. It no longer does for a batch that was
+            // resent from the dead letters.
             boolean senderKeeps = confirms(header) && !received.resent;
             long discarded = 0;
             long duplicatesBefore = duplicates;
@@ -378,7 +400,8 @@ public final class Unbatcher {
         }
 
         /**
-         * Returns how many of the first messages are now stored, skipped or duplicates.
+         * Appends the new messages of a section. Returns how many messages at its start are now stored, skipped or
+         * duplicates.
          *
          * @param senderKeeps whether the sender resends what is not confirmed; only then are messages left out for lack
          *     of space

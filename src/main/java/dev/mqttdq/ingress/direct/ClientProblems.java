@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** The recent problems of the listener's authenticated clients, for the status. Thread-safe. */
 public final class ClientProblems {
 
-    /** The limit applies to each group, so that a common problem cannot hide another. */
+    /**
+     * The most clients that are listed. The limit applies to each kind of problem separately, so that a common problem
+     * cannot hide another.
+     */
     private static final int MAX_CLIENTS = 5;
 
     private record Group(String kind, boolean degraded, boolean lost) {}
@@ -22,7 +25,7 @@ public final class ClientProblems {
 
     private record Problem(Warning warning, List<String> flows, long atNanos) {}
 
-    /** Each by client, oldest first. */
+    /** The problems by kind, and within each kind by client, oldest first. */
     private final Map<Group, Map<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
             .thenComparing(Group::degraded)
             .thenComparing(Group::lost, Comparator.reverseOrder()));
@@ -31,7 +34,10 @@ public final class ClientProblems {
         add(client, warning, List.of(), nowNanos);
     }
 
-    /** @param flows the flows that it concerns; empty if its topic matches none */
+    /**
+     * @param flows the inbound flows of the bridges and queues that the problem concerns; empty if its topic matches
+     *     none
+     */
     public synchronized void add(String client, Warning warning, List<String> flows, long nowNanos) {
         Map<Subject, Problem> group = groups.computeIfAbsent(
                 new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
@@ -59,7 +65,10 @@ public final class ClientProblems {
                                 && entry.getValue().warning.message().startsWith(messageStart)));
     }
 
-    /** Refused publishes first, lost ones ahead of the others, and the latest first within each group. */
+    /**
+     * The recent problems: refused publishes first, those with lost messages ahead of the others, and the latest first
+     * within each kind.
+     */
     public synchronized List<Warning> recent(long nowNanos) {
         return visible(nowNanos).map(Problem::warning).toList();
     }
@@ -75,13 +84,14 @@ public final class ClientProblems {
     }
 
     /**
-     * Whether recent refusals may keep messages from a bridge: that of any message, or those of several clients'
-     * subscriptions that mean no queue. Some firmware stops publishing if it cannot subscribe.
+     * Whether recent refusals may keep messages from a bridge. That is so if any publish was refused, or if several
+     * clients had a subscription refused that concerns no queue, because some firmware stops publishing if it cannot
+     * subscribe.
      */
     synchronized boolean mayStopPublishers(long nowNanos) {
         List<Problem> refusals =
                 visible(nowNanos).filter(problem -> problem.warning.degraded()).toList();
-        // Each client has at most one problem of a kind without flows.
+        // A client has at most one problem of a kind without flows, so more than one means several clients.
         return refusals.stream().anyMatch(problem -> problem.warning.is(WarningKind.PUBLISH_REFUSED))
                 || refusals.stream().filter(problem -> problem.flows.isEmpty()).count() > 1;
     }

@@ -9,10 +9,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The running flows that the listener feeds, and what they report about it. Thread-safe. */
+/**
+ * The running inbound flows of the bridges and queues that the built-in listener feeds, and the state of the listener
+ * that they report. Thread-safe.
+ */
 public final class ListenerSources {
 
-    /** No bridge's name has a dot. */
+    /** Marks the flow of a queue. It cannot be confused with a bridge, because no bridge's name has a dot. */
     private static final String QUEUE_PREFIX = "queue.";
 
     private final Map<String, PublishTarget> byFlow = new ConcurrentHashMap<>();
@@ -95,7 +98,10 @@ public final class ListenerSources {
         return problems;
     }
 
-    /** A refusal that matches no bridge may be due to a wrong filter, or keep the client from publishing to one. */
+    /**
+     * Whether refusals at the listener may keep messages from a bridge. Even a refusal that matches no bridge counts,
+     * because it may be due to a wrong filter, or keep the client from publishing to one.
+     */
     public boolean bridgesMayMissMessages(long nowNanos) {
         return problems.mayStopPublishers(nowNanos) && byFlow.keySet().stream().anyMatch(flow -> queueOf(flow) == null);
     }
@@ -109,7 +115,11 @@ public final class ListenerSources {
         return standby;
     }
 
-    /** @param closePublishers must not block; completes when the flows have received the last messages and wills */
+    /**
+     * Sets the action that disconnects the publishers before a flow is drained.
+     *
+     * @param closePublishers must not block; completes when the flows have received the last messages and wills
+     */
     public void beforeDrain(Supplier<CompletableFuture<?>> closePublishers) {
         beforeDrain = closePublishers;
     }

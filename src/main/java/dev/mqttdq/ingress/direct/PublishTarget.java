@@ -12,7 +12,10 @@ public interface PublishTarget {
     /** False if messages of this topic have to wait, as for a bridge that still runs with its earlier filters. */
     boolean takes(String topic);
 
-    /** Whether it rejects messages only because it has given up waiting for its receiver. */
+    /**
+     * Whether this target rejects messages only because it has given up waiting for the instance or broker to which it
+     * forwards them.
+     */
     default boolean isUnreachable() {
         return false;
     }

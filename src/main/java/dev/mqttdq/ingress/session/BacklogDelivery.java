@@ -7,7 +7,10 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 enum BacklogDelivery {
     CONTINUOUS(0),
 
-    /** NATS sends what exceeds a session's window only after its {@code ack_wait} of 30 s, even if it reconnects. */
+    /**
+     * The broker sends one window of in-flight messages at a time, with pauses. NATS sends the next window only after
+     * its {@code ack_wait} of 30 s, even if the client reconnects.
+     */
     WINDOWED(40);
 
     /** Slightly less than the 1,024 messages that NATS keeps in flight. */
@@ -21,7 +24,10 @@ enum BacklogDelivery {
         this.maxPauseSeconds = maxPauseSeconds;
     }
 
-    /** NATS does not identify itself, but it lacks MQTT 5. */
+    /**
+     * Guesses the kind of broker. NATS does not identify itself, but it lacks MQTT 5, so any unknown broker without
+     * MQTT 5 counts as {@link #WINDOWED}.
+     */
     static BacklogDelivery of(LocalSubscription subscription, SessionStore store) {
         boolean mayBeNats = store.usedLegacyProtocol(subscription.clientId())
                 && subscription.source().profile() == null
@@ -34,7 +40,10 @@ enum BacklogDelivery {
         return messages >= HEAVY_RATE || isSurge(messages, secondBefore);
     }
 
-    /** Whether the rise from one period to the next suggests a window, which can straddle two periods. */
+    /**
+     * Whether the rise from one period to the next suggests that a whole window has arrived. Half a window is enough,
+     * because one can straddle two periods.
+     */
     boolean isSurge(long messages, long before) {
         return this == WINDOWED && messages - before >= WINDOW / 2;
     }

@@ -15,10 +15,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Decides when a session has received the backlog that its broker held. MQTT does not mark the end of a backlog, so
- * that takes a broker that responds but sends nothing or, with steady traffic, a long time of reading. The time of
- * reading adds up over connections. Before an UNSUBSCRIBE, {@code unsubscribe_delay} can replace that estimate. Belongs
- * to the session's loop.
+ * Decides when a session has <i>caught up</i>, which means that it has received the backlog that its broker held. MQTT
+ * does not mark the end of a backlog, so this class looks for a broker that responds but sends nothing or, with steady
+ * traffic, waits for a long time of reading. That time adds up over connections. Before an UNSUBSCRIBE,
+ * {@code unsubscribe_delay} can replace that estimate. Belongs to the session's loop.
+ *
+ * <p>A <i>probe</i> is two pings in a row. It is <i>empty</i> if no message arrives meanwhile, which a backlog would
+ * hardly allow. A <i>held session</i> is the new session of a {@link SessionHandover}, whose messages are not
+ * acknowledged until this one has caught up.
  */
 public final class CatchUp {
 
@@ -32,24 +36,36 @@ public final class CatchUp {
     private static final int PING_IGNORED_SECONDS = 20;
     static final int MAX_READING_SECONDS = 600;
 
-    /** Enough if the traffic is light, and something else suggests that the backlog was short. */
+    /** This much reading is enough if the traffic is light, and something else suggests that the backlog was short. */
     static final int SHORT_READING_SECONDS = 30;
 
-    /** Enough for the messages of a reconnect, if the session was keeping up until then. */
+    /**
+     * This much reading is enough to receive what was queued during a reconnect, if the session was keeping up until
+     * then.
+     */
     static final int BRIEF_READING_SECONDS = 3;
 
     /** Fewer messages than this cannot be the in-flight window of a common broker. */
     private static final int SMALL_WINDOW = 10;
 
-    /** Messages per second from which a held session could soon overflow. Its window hides a higher rate. */
+    /**
+     * The rate, in messages per second, from which the broker's queue for a held session could soon overflow. It is low
+     * because the in-flight window of that session hides a higher rate.
+     */
     private static final int OVERFLOWING_RATE = 3;
 
-    /** Steady traffic spoils some probes, and a backlog nearly all. */
+    /**
+     * One empty probe in this many seconds suggests that there is no backlog. Steady traffic spoils some probes, but a
+     * backlog spoils nearly all.
+     */
     private static final int SECONDS_PER_EMPTY_PROBE = 4;
 
     private static final int EMPTY_PROBES_FOR_LIKELY = 3;
 
-    /** After a QoS 2 message, the broker needs a second round trip before it may send the next. */
+    /**
+     * A probe has two pings because, after a QoS 2 message, the broker needs a second round trip before it may send the
+     * next.
+     */
     private static final int PINGS_PER_PROBE = 2;
 
     private final LocalSubscription subscription;
@@ -61,10 +77,10 @@ public final class CatchUp {
     /** A reload leaves only a short backlog at a local broker, unless the broker is then out of reach. */
     private boolean expectsShortBacklog;
 
-    /** Null to estimate the end of the backlog. */
+    /** The configured {@code unsubscribe_delay}; null if the end of the backlog is estimated. */
     private @Nullable Duration fixedDelay;
 
-    /** The round whose UNSUBSCRIBE is waiting, if any. */
+    /** The connection scope whose UNSUBSCRIBE is waiting, if any. */
     private @Nullable ConnectionScope waiting;
 
     private long lastArrivals;
@@ -95,7 +111,8 @@ public final class CatchUp {
 
     /**
      * Waits until the session can unsubscribe without loss. The broker may discard the backlog of a filter at that
-     * moment (MQTT 5.0 section 3.10.4). Call it once a round, when all new subscriptions are in place.
+     * moment (MQTT 5.0 section 3.10.4). Call it once for each {@link ConnectionScope}, when all new subscriptions are
+     * in place.
      */
     void beforeUnsubscribe(ConnectionScope round, Runnable done) {
         pause.interrupted();
@@ -104,7 +121,8 @@ public final class CatchUp {
         lastArrivals = intake.arrivals();
         expectsShortBacklog = false;
         keptUp = PaceWatch.keptUpRecently(subscription, context);
-        // mosquitto identifies itself a few round trips after the first SUBACK.
+        // Wait half a second before the first sample. mosquitto, which keeps the backlog and so needs no wait,
+        // identifies itself only a few round trips after the first SUBACK.
         long firstSampleNanos = loop.nanoTime() + SECOND.toNanos() / 2;
         poll(
                 round,
@@ -113,7 +131,10 @@ public final class CatchUp {
                 () -> sampleEachSecond(round, done));
     }
 
-    /** The same for filters that the session's new ones may overlap. A slow link may not carry the doubled traffic. */
+    /**
+     * Like {@link #beforeUnsubscribe}, for filters that the session's new ones may overlap. At a remote, it also
+     * watches for the resulting duplicates, because a slow link may not carry the doubled traffic.
+     */
     void beforeReplacing(ConnectionScope round, TopicFilters earlier, Runnable done) {
         if (duplicates == null && fixedDelay == null && !subscription.source().isLocal()) {
             duplicates = new OverlapDuplicates(earlier, subscription.wanted().filter());
@@ -141,7 +162,10 @@ public final class CatchUp {
         return fixedDelay != null && !fixedDelay.isZero();
     }
 
-    /** Ends the wait with the backlog instead, because another session cannot connect meanwhile. */
+    /**
+     * Ends the wait when the backlog has arrived instead of after {@code unsubscribe_delay}, because another session
+     * cannot connect meanwhile.
+     */
     void ignoreFixedDelay() {
         if (isFixed()) {
             fixedDelay = null;
@@ -172,7 +196,7 @@ public final class CatchUp {
             readingSeconds++;
             lightSeconds++;
         }
-        // The first sample covers less than a second.
+        // Subtract one, because the first sample covers less than a second.
         return Duration.ofSeconds(readingSeconds - 1L).compareTo(delay) >= 0;
     }
 
@@ -197,7 +221,10 @@ public final class CatchUp {
         return quietSeconds > QUIET_SECONDS && quietSecondsAfterResponse == 0;
     }
 
-    /** A probe is empty if the broker has all acknowledgements, and answers the pings without sending a message. */
+    /**
+     * Runs one probe. It is empty if the broker has all acknowledgements, and answers the pings without sending a
+     * message.
+     */
     private void probe(ConnectionScope round, long arrivalsBefore, int pingsLeft) {
         if (intake.arrivals() != arrivalsBefore || !intake.isIdle()) {
             probing = false;
@@ -224,12 +251,15 @@ public final class CatchUp {
         round.schedule(delay, () -> poll(round, next, condition, then));
     }
 
-    /** Whether the backlog has probably arrived. That is no reason to unsubscribe. */
+    /** Whether the backlog has probably arrived. That is enough to release a held session, but not to unsubscribe. */
     boolean isLikely() {
         return emptyProbes >= EMPTY_PROBES_FOR_LIKELY;
     }
 
-    /** Leaves a held session time to empty its queue before this one unsubscribes. */
+    /**
+     * Whether the longest wait is nearly over. A held session is released then, so that it has time to empty its queue
+     * before this one unsubscribes.
+     */
     boolean isNearlyOver() {
         return readingSeconds >= MAX_READING_SECONDS - 4 * SHORT_READING_SECONDS;
     }
@@ -297,7 +327,10 @@ public final class CatchUp {
         return BacklogDelivery.of(subscription, context.store());
     }
 
-    /** Silence alone could be a hung broker or a stalled link, so it must continue after the response to a ping. */
+    /**
+     * Whether the broker is responsive but has nothing to send. Silence alone could be a hung broker or a stalled link,
+     * so it must continue after the response to a ping.
+     */
     private boolean staysSilent(SubscribingConnection connection) {
         quietSeconds++;
         if (quietSeconds == QUIET_SECONDS) {
@@ -315,7 +348,10 @@ public final class CatchUp {
         loop.execute(() -> responses++);
     }
 
-    /** Short gaps belong to steady traffic. A stall, or waiting for the disk, is no progress. */
+    /**
+     * Adds to the time of reading. Short gaps count, because they belong to steady traffic. A stall, or waiting for the
+     * disk, does not.
+     */
     private void countReading(long arrived, boolean heavy, SubscribingConnection connection) {
         int seconds = 1 + Math.min(quietSeconds, QUIET_SECONDS);
         boolean stalled = isStalled();
@@ -325,7 +361,8 @@ public final class CatchUp {
             seconds = 1;
         }
         if (seconds > 1 && arrived >= SMALL_WINDOW) {
-            // A pause before a burst may be a broker that loads its backlog, so its probes show nothing.
+            // A burst after a pause may come from a broker that was loading its backlog, so the empty probes of that
+            // pause prove nothing.
             emptyProbes = 0;
         }
         if (arrived > 0) {
@@ -341,7 +378,10 @@ public final class CatchUp {
         }
     }
 
-    /** A shared session is never idle while another of its bridges has traffic. */
+    /**
+     * Whether the connection is busy with the messages of other bridges that share the session. That counts as reading,
+     * because such a session is never idle while one of them has traffic.
+     */
     private boolean deliversToOtherBridges(SubscribingConnection connection) {
         return context.budget().held() == 0
                 && !connection.isCaughtUp()
@@ -359,7 +399,8 @@ public final class CatchUp {
         boolean keepsUp =
                 (briefIsEnough && hasReadBriefly()) || (shortIsEnough && lightSeconds >= SHORT_READING_SECONDS);
         boolean mayOverflow = readingSeconds >= BRIEF_READING_SECONDS && duplicates != null && duplicates.areArriving();
-        // On a busy link, the duplicates of a whole pause would lose more than the few messages of a reload.
+        // Do not wait out a possible pause if the session kept up before and duplicates are filling a busy link. Those
+        // could overflow the session, which would lose more than the few messages that were queued during the reload.
         boolean awaitsPause = mayBePaused && !(keptUp && mayOverflow && !oftenEmpty);
         boolean mayEnd = (keepsUp || mayOverflow) && !awaitsPause;
         if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
@@ -395,7 +436,7 @@ public final class CatchUp {
         long sentAtNanos = loop.nanoTime();
         request.accept(() -> {
             long roundTripNanos = Math.min(fastestNanos, loop.nanoTime() - sentAtNanos);
-            // This covers the second round trip of QoS 2.
+            // Wait for one and a half round trips, which covers the second round trip of a QoS 2 message.
             Duration silence = Duration.ofNanos(Math.max(SECOND.toNanos(), roundTripNanos * 3 / 2));
             round.schedule(silence, () -> {
                 boolean quiet = intake.arrivals() == arrivalsBefore && idleBefore && intake.isIdle();

@@ -45,7 +45,10 @@ final class EarlierFilters {
         catchUp(scope, true, () -> unsubscribe(scope, filters, () -> forget(scope)));
     }
 
-    /** The session at the primary server outlasts a failover, so the filters stay stored until it has lost them too. */
+    /**
+     * Removes the earlier filters from the store. At a fallback server they stay stored, because the session at the
+     * primary server outlasts the failover, and must unsubscribe them too.
+     */
     private void forget(ConnectionScope scope) {
         if (filters.isEmpty()
                 || scope.connection().server().equals(subscription.source().broker())) {
@@ -54,7 +57,7 @@ final class EarlierFilters {
     }
 
     /**
-     * Receives the backlog of the filters that need it, and meanwhile keeps no others subscribed.
+     * Waits for the backlog of those filters whose messages are still wanted, and unsubscribes the others at once.
      *
      * @param replaced whether the session has new filters, which may overlap these
      */
@@ -83,12 +86,13 @@ final class EarlierFilters {
         TopicFilter filter =
                 LocalSubscription.withoutShareGroup(List.of(onWire)).all().get(0);
         TopicFilters current = subscription.wanted().filter();
-        // A queue of the broker outlives its subscription.
+        // No wait is needed for a queue at the broker, because it keeps its messages after the UNSUBSCRIBE.
         if (TopicFilter.isBrokerQueue(onWire)) {
             return false;
         }
         if (current.hasBrokerQueue()) {
-            // Such a bridge forwards all that it receives.
+            // A bridge with such a queue forwards everything that it receives, so wait only if its current filters
+            // cover all of the earlier one.
             return current.deliversAllOf(filter);
         }
         return switch (move.destinationOf(filter)) {

@@ -24,23 +24,28 @@ import org.jspecify.annotations.Nullable;
  * session's loop.
  *
  * <p>Some brokers refuse a filter by closing the connection. After a close with unanswered requests, filters are
- * therefore requested one at a time. One that is unanswered at repeated closes is held back, which lets the others work
- * between its retries. A bad link looks the same, so it counts as refused only when a retry ends a connection that had
- * been stable.
+ * therefore requested one at a time. One that is unanswered at repeated closes is a <i>suspect</i> and is held back,
+ * which lets the others work between its retries. A bad link looks the same, so it counts as refused only when a retry
+ * ends a connection that had been stable.
  */
 final class FilterRequests {
 
-    /** This is shorter than the wait for the first retry. */
+    /**
+     * A connection that has lasted this long counts as stable. That is shorter than the wait for the first retry, so a
+     * connection can become stable before a suspect is retried.
+     */
     private static final Duration STABLE_LIFETIME = Duration.ofSeconds(4);
 
     private final Set<TopicFilter> due = new LinkedHashSet<>();
     private final Set<TopicFilter> unanswered = new LinkedHashSet<>();
     private final Set<TopicFilter> granted = new LinkedHashSet<>();
 
-    /** The cause, by filter. */
+    /** The refused filters, each with the cause. */
     private final Map<TopicFilter, String> refused = new LinkedHashMap<>();
 
-    /** Consecutive closes while only this filter was unanswered. Outlives the connection. */
+    /**
+     * For each filter, the consecutive closes while only that filter was unanswered. The counts outlive the connection.
+     */
     private final Map<TopicFilter, Integer> closes = new HashMap<>();
 
     /** The suspects that wait for a retry. */

@@ -50,7 +50,10 @@ final class FilterSubscriber {
     private final GrantChecks checks;
     private final FilterRequests requests = new FilterRequests();
     private final BackOff refusals = BackOff.ofSubscription();
-    /** Outlives the connection, which on a bad link may never last until then. Null if no retry is pending. */
+    /**
+     * When the refused filters are retried; null if no retry is pending. It outlives the connection, because on a bad
+     * link no single connection may last until then.
+     */
     private @Nullable Long retryAtNanos;
 
     private long arrivalsAtDisconnect;
@@ -69,7 +72,8 @@ final class FilterSubscriber {
         if (subscription.shareGroup() != null
                 && scope.isV5()
                 && !scope.connack().features().sharedSubscriptions()) {
-            // Some brokers would grant the filter and deliver nothing. Any earlier subscription stays in place.
+            // Do not subscribe, because some brokers would grant the filter and deliver nothing. Any earlier
+            // subscription stays in place.
             String problem = broker()
                     + " does not support shared subscriptions; set cluster.enabled = false or use a broker that does";
             log.error("{}: {}", subscription.bridge(), problem);
@@ -86,10 +90,12 @@ final class FilterSubscriber {
                     Printable.of(subscription.subscribedFilters().toString()));
         }
         List<TopicFilter> granted = grants.filters();
-        // A filter that a new one overlaps needs an identifier, so it is requested again.
+        // A granted filter is not requested again if that would replay retained messages. The exception is overlapping
+        // filters, which need a new SUBSCRIBE to get their subscription identifiers.
         boolean keep =
                 subscription.resubscribingReplays(scope.connack().features().version()) && !usesIdentifiers(scope);
-        // The grants do not say which server has given them.
+        // With fallback servers, request every filter again, because the stored grants do not say which server has
+        // given them.
         boolean hasOneServer = subscription.source().servers().size() == 1;
         List<TopicFilter> held = keep && hasOneServer ? granted : List.of();
         if (!scope.isV5()
@@ -123,21 +129,27 @@ final class FilterSubscriber {
         if (reason.mayHaveStartedSession()) {
             grants.clear();
         }
-        // The SUBACK for a filter that is delivering may only have been stuck behind the backlog.
+        // If messages have arrived, do not blame the granted filters for the disconnect. Their SUBACK may only have
+        // been stuck behind the backlog.
         boolean delivering = intake.arrivals() > arrivalsAtDisconnect;
         arrivalsAtDisconnect = intake.arrivals();
         requests.disconnected(reason, delivering ? grants.filters() : List.of());
     }
 
-    /** Repeating a subscription replays retained messages without interrupting it. */
+    /**
+     * Requests the retained messages by repeating the subscriptions, which replays them without interrupting the live
+     * messages.
+     */
     void requestRetained(ConnectionScope scope, RetainedReplay.Request request) {
         Profile profile = subscription.source().profile();
         requestRetained(scope, request, profile != null && profile.isEmqx() ? 0 : MAX_MARKED_REPLAYS);
     }
 
     /**
-     * EMQX cancels a replay whose copies are marked. If none arrives, the request is therefore repeated without the
-     * mark. That would duplicate a message that was retained in the meantime, so the mark then gets another attempt.
+     * Requests a replay, and repeats it if no retained message arrives. A <i>marked</i> replay uses a special
+     * subscription identifier for the retained copies (see {@link RetainedReplay}), but EMQX cancels such a replay. If
+     * no copy arrives, the request is therefore repeated without the mark. That would duplicate a message that was
+     * retained in the meantime, so in that case a marked replay is tried again first.
      */
     private void requestRetained(ConnectionScope scope, RetainedReplay.Request request, int markedAttempts) {
         List<TopicFilter> filters = requests.granted().stream()
@@ -160,7 +172,10 @@ final class FilterSubscriber {
                 () -> requestRetained(scope, request, replay.hasSeenLiveRetained() ? markedAttempts - 1 : 0));
     }
 
-    /** Copies may be queued behind a backlog, which ends with silence. Steady traffic never falls silent. */
+    /**
+     * Runs {@code missing} if no retained copy arrives. Copies may be queued behind a backlog, so it waits for silence,
+     * or for a limited number of polls, because steady traffic never falls silent.
+     */
     private void awaitCopy(ConnectionScope scope, RetainedReplay replay, int pollsLeft, Runnable missing) {
         long before = intake.arrivals();
         boolean answered = !replay.isUnansweredOn(scope.connection());
@@ -259,7 +274,10 @@ final class FilterSubscriber {
         }
     }
 
-    /** Earlier filters stay subscribed until a message has proved that the share group works. */
+    /**
+     * Tests whether the share group delivers messages, which MQTT 3.1.1 does not announce. Earlier filters stay
+     * subscribed until a message has proved that it does.
+     */
     private void verifyShareGroup(ConnectionScope scope, String group, EarlierFilters earlier, long arrivalsBefore) {
         Consumer<Boolean> result = scope.onResponse(delivered -> {
             shareGroupVerified = delivered || (earlier.isEmpty() && intake.arrivals() > arrivalsBefore);
@@ -281,9 +299,10 @@ final class FilterSubscriber {
     }
 
     /**
-     * A resumed session sends its backlog ahead of the SUBACK. EMQX is silent while it loads a large one, and destroys
-     * it if the client connects again, so only the keep-alive may end that wait. A ping response shows that the load is
-     * over.
+     * Replaces the connection if the SUBACKs do not arrive in time. The wait continues while data arrives, because a
+     * resumed session sends its backlog ahead of the SUBACK. It also continues while EMQX may be loading a large
+     * backlog: EMQX is silent meanwhile, and destroys the session if the client connects again, so only the keep-alive
+     * may end that wait. A ping response shows that the load is over.
      */
     private void awaitSubacks(ConnectionScope scope, BooleanSupplier complete) {
         boolean mayBeLoading =
@@ -306,7 +325,7 @@ final class FilterSubscriber {
         });
     }
 
-    /** Returns the time that all requests take. */
+    /** Schedules the requests at this interval, and returns the time that all of them take. */
     private static Duration paced(
             ConnectionScope scope, List<TopicFilter> filters, Duration interval, Consumer<TopicFilter> request) {
         Duration delay = Duration.ZERO;
@@ -317,7 +336,7 @@ final class FilterSubscriber {
         return delay;
     }
 
-    /** Keeps to the provider's subscription rate. */
+    /** The pause between two SUBSCRIBE packets that the provider's rate limit requires. */
     private Duration subscribeInterval() {
         Profile profile = subscription.source().profile();
         return profile == null ? Duration.ZERO : profile.subscribeInterval();

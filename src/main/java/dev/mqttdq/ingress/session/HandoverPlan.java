@@ -10,14 +10,18 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The session that a bridge or queue uses, and its others. A session of a former node name may be another site's, so it
- * is drained only if the operator has said that this site was renamed.
+ * Plans which broker session a bridge or queue uses, and which of its other stored sessions must be drained and ended.
+ * A session of a former node name may be another site's, so it is drained only if the operator has said that this site
+ * was renamed.
  *
  * @param drained the sessions to drain and end, in order
  */
 record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, RenamedTopics topics) {
 
-    /** Plans the handover, and removes from the store the sessions that the operator has left to the original site. */
+    /**
+     * Plans the handover. If the operator has said that this site is a copy, it also removes the original site's
+     * sessions from the store.
+     */
     static HandoverPlan prepare(LocalSubscription subscription, SessionStore store) {
         SessionOwners owners = store.owners();
         LocalSubscription configured = subscription.withClientId(subscription.targetClientId());
@@ -47,8 +51,10 @@ record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, R
     }
 
     /**
-     * Whether the configured client ID is still that of the former name. A copy has a local broker of its own, an exact
-     * ID allows no other, and an idle member of a share group would hold back a part of the messages.
+     * Whether the configured client ID must be replaced by another, because its session was created under the former
+     * node name and may belong to another site. It is never replaced at the local broker, because a copy has one of its
+     * own; with a fixed {@code clientid}, which allows no other; or in a share group, where an idle member would hold
+     * back a part of the messages.
      */
     private static boolean mustAvoid(LocalSubscription configured, SessionStore store) {
         SessionOwners owners = store.owners();
@@ -61,7 +67,8 @@ record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, R
         return switch (answer) {
             case COPIED -> true;
             case RENAMED -> !owners.formerLogin(key, source).equals(source);
-            // An upgrade changes no client ID, unless the filters show that the name is new.
+            // The name may have changed long ago under release 0.5.0. An upgrade must not change the client ID then,
+            // unless the stored filters show that the name is new.
             case PENDING ->
                 !Objects.requireNonNull(owners.change()).mayPredateUpgrade()
                         || !RenamedTopics.of(List.of(key), configured, store)

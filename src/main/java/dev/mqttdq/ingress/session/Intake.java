@@ -15,7 +15,7 @@ public interface Intake {
     /** The number of messages received so far, over all connections. */
     long arrivals();
 
-    /** Shows each message to the detector, which costs a hash of its payload. Null stops that. */
+    /** Passes each received message to the detector, which costs a hash of its payload. Null stops that. */
     void watchFor(@Nullable OverlapDuplicates duplicates);
 
     /** Whether all received messages are stored, and those of the current connection acknowledged. */

@@ -5,24 +5,31 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Recognizes the duplicates that an old and a new filter cause. They were published after the edit, so the backlog has
- * probably ended when they arrive. A sensor repeats values too, but only duplicates make nearly every run of equal
- * messages even in length. Fed on the connection's thread, and read on the session's loop.
+ * Recognizes the duplicates that arrive while a session is subscribed to both an old filter and a new one that overlaps
+ * it. They were published after the edit, so the backlog has probably ended when they arrive. A sensor repeats values
+ * too, but only duplicates make nearly every <i>run</i> of equal consecutive messages even in length. Even runs raise a
+ * score, and odd ones lower it. The connection's thread feeds it, and the session's loop reads it.
  */
 public final class OverlapDuplicates {
 
-    /** This many in a row show that the publishers do not send everything twice themselves. */
+    /**
+     * This many odd runs in a row show that the publishers do not send everything twice themselves, so that a lower
+     * score is enough.
+     */
     private static final int TELLING_ODD_RUNS = 10;
 
     private static final int EVEN_RUNS_AFTER_ODD = 100;
 
-    /** Otherwise the pairs must exceed a common queue limit of 1,000. */
+    /**
+     * The score that is needed without such odd runs. These pairs amount to 1,000 messages, a common limit of a
+     * broker's queue, so a backlog alone cannot exceed it.
+     */
     private static final int EVEN_RUNS_ALONE = 500;
 
-    /** Concurrent publishers separate a few pairs, so an odd run does not reset the score. */
+    /** What an odd run subtracts. It does not reset the score, because concurrent publishers separate a few pairs. */
     private static final int ODD_RUN_PENALTY = 2;
 
-    /** Lets a backlog that resumes outweigh the earlier duplicates soon. */
+    /** How far the score may exceed the needed one. The cap lets it fall below that soon if a backlog resumes. */
     private static final int MAX_SURPLUS = 100;
 
     private final TopicFilters earlier;
@@ -73,7 +80,10 @@ public final class OverlapDuplicates {
         return arriving;
     }
 
-    /** Whether they have been arriving ever since the last call. At a high rate, a burst of backlog is soon over. */
+    /**
+     * Whether duplicates have been arriving without interruption since the last call. {@link #areArriving} alone could
+     * miss a burst of backlog, which at a high rate is soon over.
+     */
     boolean keptArriving() {
         return !interrupted.getAndSet(false) && arriving;
     }

@@ -9,8 +9,9 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import java.time.Duration;
 
 /**
- * Records whether a session keeps up with its broker, without sending anything. That shortens the {@link CatchUp} of
- * the next reload. Belongs to the session's loop.
+ * Records whether a session keeps up with its broker, which means that the broker has no backlog for it. It only
+ * observes the arrivals, and sends nothing. A session that has kept up needs a shorter {@link CatchUp} after the next
+ * reload. Belongs to the session's loop.
  */
 final class PaceWatch {
 
@@ -81,7 +82,8 @@ final class PaceWatch {
         int needed = subscription.source().isLocal() ? SHORT_READING_SECONDS : MAX_READING_SECONDS;
         boolean longEnough = quietSeconds >= 2 * QUIET_SECONDS || lightSeconds >= needed;
         keepsUp |= keptUpRecently(subscription, context) || (longEnough && lightSeconds >= delivery.maxPauseSeconds());
-        // On a slow link, the backlog of a burst or of a stall arrives at the rate of light traffic.
+        // Traffic without a pause may be a backlog: on a slow link, the backlog of a burst or of a stall arrives at the
+        // rate of light traffic.
         if (secondsSincePause > BRIEF_READING_SECONDS && secondsSincePause < needed) {
             possibleBacklog();
         } else if (keepsUp) {

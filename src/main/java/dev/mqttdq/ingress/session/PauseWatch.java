@@ -10,15 +10,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether a {@link BacklogDelivery#WINDOWED} broker may have paused a backlog, which it does only after a full
- * window. On a slow link, a window arrives no faster than steady traffic, but it delays a ping. So arrivals are also
- * counted in intervals that last until a ping is answered; a window spans at most two. Belongs to the session's loop.
+ * Tells whether a {@link BacklogDelivery#WINDOWED} broker may have paused in the middle of a backlog, which it does
+ * only after it has sent a full <i>window</i> of about 1,000 in-flight messages. On a slow link, a window arrives no
+ * faster than steady traffic, but it delays the response to a ping. Arrivals are therefore also counted in intervals
+ * that each last until a ping is answered; a window spans at most two of them. Belongs to the session's loop.
  */
 final class PauseWatch {
 
     private static final int PAUSE_SECONDS = WINDOWED.maxPauseSeconds();
 
-    /** Lets the wait end on a flapping link. */
+    /** How many reconnects may extend the wait after one window. The limit lets the wait end on a flapping link. */
     private static final int RECONNECTS_PER_WINDOW = 3;
 
     private final SerialLoop loop;
@@ -46,7 +47,10 @@ final class PauseWatch {
         reconnectsLeft = RECONNECTS_PER_WINDOW;
     }
 
-    /** Reports a possible reconnect, after which a shared connection is still the same object. */
+    /**
+     * Reports a possible reconnect. {@link #sample} could not notice it, because a shared connection is still the same
+     * object afterwards.
+     */
     void interrupted() {
         sampled = null;
     }
@@ -74,7 +78,10 @@ final class PauseWatch {
         endInterval(total, doubled);
     }
 
-    /** A window that was due during the outage may come only after another pause. */
+    /**
+     * Restarts the wait after a reconnect, because a window that was due during the outage may come only after another
+     * pause.
+     */
     private void reconnected(SubscribingConnection connection) {
         sampled = connection;
         answered = new AtomicBoolean(true);
@@ -98,12 +105,15 @@ final class PauseWatch {
 
     /** Whether the present traffic may be only the new messages that overtake a paused backlog. */
     boolean mayHideInTraffic() {
-        // The limit is for a broker that ignores pings.
+        // Stop counting an unanswered ping after the length of a pause, because a broker may ignore pings.
         boolean windowMayBeArriving = unansweredSeconds > 0 && unansweredSeconds < PAUSE_SECONDS;
         return windowMayBeArriving || windowWasFull();
     }
 
-    /** Waiting in silence causes no duplicates, so any messages count as a window here, whatever their pace. */
+    /**
+     * Whether the present silence may be a pause in the backlog. Waiting in silence causes no duplicates, so every
+     * 1,000 messages count as a window here, however slowly they arrived.
+     */
     boolean mayExplainSilence() {
         return secondsSinceWindow < PAUSE_SECONDS || windowWasFull();
     }

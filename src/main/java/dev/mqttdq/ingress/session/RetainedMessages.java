@@ -40,7 +40,10 @@ public final class RetainedMessages {
         skippedOn = null;
     }
 
-    /** MQTT 3.1.1 has no Retain Handling, but it flags exactly the retained messages that a SUBSCRIBE replays. */
+    /**
+     * Skips the messages with the retain flag on this connection. That replaces the option Retain Handling with MQTT
+     * 3.1.1, which sets the flag on exactly the retained messages that a SUBSCRIBE replays.
+     */
     void skipOn(SubscribingConnection connection) {
         skippedOn = connection;
     }

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One request for the retained messages of a source. It distinguishes their copies from live messages on the same
- * connection.
+ * One request for the retained messages of a source. It distinguishes the <i>copies</i> that the broker sends in
+ * response from live messages on the same connection.
  *
  * <p>MQTT 3.1.1 flags exactly the copies. In MQTT 5, live messages keep their retain flag too, so a filter is
  * subscribed with a special identifier for the replay, and with its usual one right afterwards. Without subscription
- * identifiers, and on any later connection, copies count as live messages. So they do at a broker that cancels the
- * replay on the second SUBSCRIBE. Thread-safe.
+ * identifiers, and on any later connection, copies count as live messages. The same applies at a broker that cancels
+ * the replay on the second SUBSCRIBE. Thread-safe.
  */
 public final class RetainedReplay {
 
@@ -117,7 +117,8 @@ public final class RetainedReplay {
         if (identifiers.isEmpty()) {
             connection.subscribe(onWire, identifier, qos, SEND_RETAINED, result);
         } else {
-            // One task sends them back to back, because a retained message published in between looks like a copy.
+            // Send both requests back to back in one task, because a retained message that is published between them
+            // looks like a copy.
             connection.execute(() -> {
                 connection.subscribe(onWire, SubscriptionIdentifiers.ofReplay(filter), qos, SEND_RETAINED, result);
                 connection.subscribe(onWire, identifier, qos, SEND_NO_RETAINED, result);
@@ -136,7 +137,10 @@ public final class RetainedReplay {
         return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
     }
 
-    /** The replay's scope has ended, so it is not repeated. */
+    /**
+     * Stops waiting for a copy, so that the replay is not repeated. Call it when the connection or the session's phase
+     * has changed.
+     */
     void abandon() {
         awaitsCopy = false;
     }
@@ -147,8 +151,8 @@ public final class RetainedReplay {
     }
 
     /**
-     * Classifies a message. Call it for each application message, and for no other: the broker's retained {@code $SYS}
-     * messages would pass for a sign that it has something to replay.
+     * Whether a message is a retained copy from this replay. Call it for each application message, and for no other:
+     * the broker's retained {@code $SYS} messages would pass for a sign that it has something to replay.
      */
     public boolean isCopy(SubscribingConnection from, InboundPublish publish) {
         if (from != connection || !publish.retain()) {

@@ -58,7 +58,7 @@ public final class SessionCleanup {
         needed.forEach(this::cancel);
         brokers.forEach((server, broker) -> {
             for (String clientId : sessions.others(needed, server)) {
-                // A failed write schedules the next call.
+                // If the revocation cannot be saved, skip the session for now. The failed write schedules another call.
                 if (candidates.contains(clientId) && sessions.revoke(clientId, sessions.filters(clientId))) {
                     attempts.computeIfAbsent(clientId, id -> end(id, broker)).start();
                 }
@@ -82,8 +82,9 @@ public final class SessionCleanup {
     }
 
     /**
-     * It is enough to connect once with a clean start and no expiry (MQTT 5.0 section 3.1.2.11.2). A session that other
-     * bridges still use, or a connection that stays open for publishers, has to unsubscribe the filters instead.
+     * Creates the connection that ends a session. It is enough to connect once with a clean start and no expiry (MQTT
+     * 5.0 section 3.1.2.11.2). A session that other bridges still use, or a connection that stays open for publishers,
+     * has to unsubscribe the filters instead.
      */
     private SupervisedConnection end(String key, BrokerSettings broker) {
         String clientId = SessionEntries.clientId(key);
@@ -116,7 +117,7 @@ public final class SessionCleanup {
 
             @Override
             public void disconnected(RemoteException reason) {
-                // The supervised session retries.
+                // Nothing to do: the SupervisedConnection reconnects.
             }
         };
         return SupervisedConnection.subscribing(
@@ -139,7 +140,10 @@ public final class SessionCleanup {
         sessions.ended(key);
     }
 
-    /** The messages end with the session. Unacknowledged, they would block the other bridges that share it. */
+    /**
+     * Acknowledges messages without storing them, because their session is being ended. If they stayed unacknowledged,
+     * they would block the other bridges that share it.
+     */
     private static void discard(SubscribingConnection connection, List<InboundPublish> messages) {
         messages.stream()
                 .filter(message -> message.qos() != Qos.AT_MOST_ONCE)

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  *
  * @param deadline supplies the bridge's {@code deadline}, zero for none; it is fixed from the start
  * @param createdNanos the time of the start or reload that created the flow
- * @param primary false for a previous session, which is drained beside the current one and leaves the monitoring of
- *     the broker to it
+ * @param primary false for a previous session, which is drained beside the current one. Only the primary session
+ *     monitors the broker.
  */
 public record SessionContext(
         SessionStore store,

@@ -35,12 +35,15 @@ final class SessionDrain {
         this.onDrained = onDrained;
     }
 
-    /** Stays subscribed until the backlog has arrived. An instance that shuts down has no time for that. */
+    /**
+     * Makes the drain stay subscribed until the backlog has arrived, because a broker may discard it at the
+     * UNSUBSCRIBE. An instance that shuts down has no time for that.
+     */
     void catchUpFirst() {
         catchesUp = true;
     }
 
-    /** Returns whether it was still catching up. */
+    /** Cancels {@link #catchUpFirst}, and returns whether the drain was still waiting for the backlog. */
     boolean skipCatchUp() {
         boolean was = catchesUp;
         catchesUp = false;
@@ -62,7 +65,10 @@ final class SessionDrain {
         }
     }
 
-    /** A removed bridge would put a part of its successor's new messages into its orphaned queue. */
+    /**
+     * Whether staying subscribed would take messages from another bridge. If a removed bridge is in the same share
+     * group as its successor, it would get a part of the new messages, and store them in a queue that nothing delivers.
+     */
     private boolean divertsMessages() {
         return context.primary() && store.sharesGroup(subscription);
     }
@@ -70,7 +76,8 @@ final class SessionDrain {
     private void leave(ConnectionScope scope) {
         catchesUp = false;
         store.leaving(subscription);
-        // Only a session that relies on its stored grants has to wait for the disk.
+        // Unsubscribe only once the store has recorded that the filters are no longer granted. A session that
+        // subscribes again on every connection does not rely on that record, and need not wait for the disk.
         if (store.revoke(subscription.clientId(), store.earlierFilters(subscription))
                 || !subscription.resubscribingReplays(scope.connack().features().version())) {
             catchUp.afterUnsubscribe(scope, answered -> unsubscribe(scope, answered), onDrained);

@@ -22,10 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the current {@link SourceSession}, and drains and ends the previous ones after a merge or a change of client ID.
- * The current session subscribes first, and stays connected so that it misses no QoS 0 message. Its messages are held
- * until the previous backlog has arrived, which keeps the order. Messages published while both are subscribed arrive
- * twice. An interrupted handover is repeated at the next start.
+ * Owns the current {@link SourceSession} of a bridge or queue, and drains and ends its previous sessions, which remain
+ * after its client ID has changed or it has taken over another bridge. The current session subscribes first, and stays
+ * connected so that it misses no QoS 0 message. Its messages are <i>held</i> in memory, unacknowledged, until the
+ * previous backlog has arrived, which keeps the order. Messages published while both are subscribed arrive twice. An
+ * interrupted handover is repeated at the next start.
  *
  * <p>Belongs to the loop; any thread may call {@link #state} and {@link #subscribed}.
  */
@@ -35,7 +36,10 @@ public final class SessionHandover {
     private static final Duration POLL = Duration.ofMillis(20);
     private static final Duration ANSWER_POLL = Duration.ofSeconds(1);
 
-    /** The old ID may be unauthorized by now, or in use by another site. It must not block the new session. */
+    /**
+     * A previous session is given up after this many disconnects. Its client ID may be unauthorized by now, or in use
+     * by another site, and it must not block the new session.
+     */
     private static final int MAX_DISCONNECTS = 3;
 
     /** A connection that lasts this long shows that the old ID works. */
@@ -69,10 +73,16 @@ public final class SessionHandover {
     private volatile boolean holding;
     private boolean retiring;
 
-    /** Whether the previous session receives all topics, so that the hold delays none. */
+    /**
+     * Whether the previous session receives all configured topics, so that holding the current session's messages
+     * delays none of them.
+     */
     private boolean previousCoversAll;
 
-    /** Whether it has done so for long enough to count as the subscription. */
+    /**
+     * Whether the previous session has received all topics for long enough that the status reports the bridge as
+     * subscribed.
+     */
     private volatile boolean previousServes;
 
     private int failures;
@@ -105,7 +115,8 @@ public final class SessionHandover {
                 .toList();
         holding = !older.isEmpty();
         if (holding) {
-            // An interrupted drain has forgotten its filters, and a new node name changes the topics.
+            // Hold every topic if the old topics are unknown: an interrupted drain has forgotten its filters, and a new
+            // node name changes the topics.
             boolean anyTopic = older.contains(TopicFilters.NONE)
                     || !plan.topics().successors().isEmpty();
             intake.holdFrom(topic -> anyTopic || older.stream().anyMatch(filters -> filters.matches(topic)));
@@ -113,7 +124,10 @@ public final class SessionHandover {
         return newSession(plan.target(), context, intake);
     }
 
-    /** Bridges with an exact client ID have one session at the broker, which keeps the order itself. */
+    /**
+     * Whether the old session has the same client ID at the broker, as with a fixed {@code clientid}. It is then one
+     * session there, which keeps the order itself, so nothing needs to be held.
+     */
     private boolean sharesConnection(LocalSubscription old) {
         return old.wireClientId().equals(plan.target().wireClientId());
     }
@@ -203,7 +217,7 @@ public final class SessionHandover {
         session.stop();
     }
 
-    /** Leaves after the backlog has arrived. */
+    /** Unsubscribes and ends the session, but only after its backlog has arrived. */
     public void retire() {
         retiring = true;
         setLeaving(true);
@@ -233,7 +247,7 @@ public final class SessionHandover {
             phase = Phase.DRAINING_OLD;
             drainNext();
         } else if (isBlockedByHold()) {
-            // The SUBACK is behind more messages than can be held.
+            // The SUBACK is queued behind more messages than fit into memory, so stop holding them.
             releaseHeld();
         }
         loop.schedule(POLL, this::advance);
@@ -276,7 +290,10 @@ public final class SessionHandover {
         }
     }
 
-    /** An outage that also affects the current session says nothing about the old ID. */
+    /**
+     * Counts the disconnects of the previous session. One during an outage that also affects the current session does
+     * not count, because it says nothing about the old client ID.
+     */
     private void countFailures(SourceSession old) {
         if (old.disconnects() > seenDisconnects && (session.state().connected() || phase == Phase.DRAINING_OLD_ALONE)) {
             failures++;
@@ -289,7 +306,10 @@ public final class SessionHandover {
         seenDisconnects = old.disconnects();
     }
 
-    /** Messages that only the current session receives must not wait until its queue at the broker overflows. */
+    /**
+     * Whether to release the held messages before the previous session has ended. They must not wait so long that the
+     * broker's queue for the current session overflows, because some of them reach only that session.
+     */
     private boolean mayOvertake(CatchUp backlog) {
         if (backlog.isNearlyOver() || ((intake.isHolding() || backlog.isFixed()) && backlog.isLikely())) {
             return true;

@@ -43,7 +43,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
 
-    /** So many messages within the last two checks suggest that the broker has more. */
+    /** This many messages within the last two checks suggest that the broker has more. */
     private static final int BACKLOG_ARRIVALS = 5;
 
     private final LocalSubscription subscription;
@@ -68,16 +68,19 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private long arrivalsAtLastCheck;
     private long arrivalsAtEarlierCheck;
 
-    /** Null while disconnected. */
+    /** The requests on the current connection; null while disconnected. */
     private @Nullable ConnectionScope scope;
 
-    /** Null before the start, and if the bridge has no deadline. */
+    /** Establishes the age of the messages; null before the start, and if the bridge has no deadline. */
     private @Nullable SourceDeadline deadline;
 
-    /** Whether the latest attempt discards the session for the deadline. */
+    /**
+     * Whether the latest connection attempt uses a clean start, because the session may hold messages that are too old
+     * for the deadline.
+     */
     private boolean cleanStart;
 
-    /** Whether the deadline has discarded the session since it was last subscribed. */
+    /** Whether the session was discarded because of the deadline, and has not been subscribed again yet. */
     private boolean discarded;
 
     private volatile IngressState state = IngressState.INITIAL;
@@ -119,7 +122,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 .guardedBy(new ConnectGuard(context.runtime().lease(), grants));
     }
 
-    /** Delays each CONNECT until the suspension of the grants is durable. */
+    /**
+     * Delays each CONNECT until the removal of the stored grants is durable, because that CONNECT could create an empty
+     * session (see {@link Grants}).
+     */
     private record ConnectGuard(Lease lease, Grants grants) implements Lease {
 
         @Override
@@ -138,9 +144,11 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 subscription.sessionSettings(sessionExpiry()).at(servers.next());
         boolean persistent = !settings.sessionExpiry().isZero();
         boolean sameServer = settings.server().equals(servers.last());
-        // The age of the messages in a session at another server is unknown.
+        // With a deadline, discard the session unless the age of its messages is known. It is unknown for a session at
+        // another server.
         cleanStart = deadline != null && (!persistent || !sameServer || deadline.needsCleanStart());
-        // A server that has been left must not hold the session up for long.
+        // Wait patiently for a resumed session only at the current server. One that a failover has left must not hold
+        // the session up for long.
         boolean isCurrent = settings.server().equals(context.runtime().network().currentServer(settings.broker()));
         boolean expected =
                 persistent && !cleanStart && isCurrent && context.store().exists(subscription);
@@ -149,11 +157,15 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 .with(ConnectionOptions.Feature.CLEAN_START, cleanStart));
     }
 
-    /** Zero ends the drained session, unless other bridges still subscribe in it. */
+    /**
+     * The session expiry for the next CONNECT. Zero ends the drained session, unless other bridges still subscribe in
+     * it.
+     */
     private Duration sessionExpiry() {
         BrokerSettings source = subscription.source();
         if (deadline != null && source.profile() != null && source.profile().pacesSessions()) {
-            // A ping would prove nothing about the age of the replayed messages.
+            // Never resume a session at such a provider. It answers pings while it slowly replays the backlog, so a
+            // ping would prove nothing about the age of those messages.
             return Duration.ZERO;
         }
         return phase.isDrained() && !context.store().hasOtherMembers(subscription.clientId(), source.server())
@@ -161,7 +173,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 : source.sessionExpiry();
     }
 
-    /** A subscriber cannot see the broker's queue, so it goes by the rate of arrivals. */
+    /**
+     * Whether the broker probably has more messages for this session. A subscriber cannot see the broker's queue, so
+     * this goes by the rate of arrivals.
+     */
     private boolean hasBacklogAtBroker() {
         return scope != null && intake.arrivals() - arrivalsAtEarlierCheck >= BACKLOG_ARRIVALS;
     }
@@ -174,12 +189,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
                 : new IngressState(false, false, current.problem() + "; " + wait, current.presence());
     }
 
-    /** Any thread may call it. */
+    /** Whether the next connect is delayed by the limit on reconnects. Any thread may call it. */
     public boolean waitsForBudget() {
         return supervisor.budgetWait() != null;
     }
 
-    /** Empty unless it waits to connect. Any thread may call it. */
+    /** The time until the next connection attempt; empty unless it waits for one. Any thread may call it. */
     public Optional<Duration> untilNextAttempt() {
         return supervisor.untilNextAttempt();
     }
@@ -252,7 +267,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         supervisor.reconnect();
     }
 
-    /** The CONNECT of a pending attempt may have created an empty session, and its CONNACK will never be read. */
+    /**
+     * Forgets the granted filters if a connection attempt is pending. Its CONNECT may have created an empty session,
+     * and its CONNACK will never be read.
+     */
     private void abandonAttempt() {
         if (supervisor.isConnecting()) {
             grants.clear();
@@ -264,7 +282,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         supervisor.renew(reason);
     }
 
-    /** Another user has just connected to the source broker. */
+    /**
+     * Reports that another connection to the source broker has just succeeded, so that this one need not wait out its
+     * back-off.
+     */
     public void brokerIsReachable() {
         supervisor.brokerIsReachable();
     }
@@ -403,7 +424,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         beginRound(connection, connack);
     }
 
-    /** Returns false if the connection has been given up. */
+    /** Starts the deadline's checks on a new connection. Returns false if the connection has been closed instead. */
     private boolean beginDeadline(SourceDeadline proof, SubscribingConnection connection, Connack connack) {
         BrokerSettings source = subscription.source();
         if (context.runtime().network().allowsOneConnection(source)) {
@@ -554,7 +575,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         if (scope != null && context.primary()) {
             context.dropWatch().check(intake.arrivals());
         }
-        // With continuing traffic, an overflow has just changed the counter.
+        // Estimate the backlog amid live traffic only if the broker has no drop counter. With continuing traffic, an
+        // overflow would just have changed that counter.
         int limit = backlog.sample(
                 intake.arrivals(), loop.nanoTime(), !context.dropWatch().isObservable());
         if (limit > 0 && !context.dropWatch().hasCounter() && !context.monitor().readsBrokerQueues(subscription)) {

@@ -11,12 +11,15 @@ public final class SubscriptionIdentifiers {
 
     private SubscriptionIdentifiers() {}
 
-    /** Independent of the other filters, because the broker may hold messages from before they changed. */
+    /**
+     * The usual identifier of a filter. It does not depend on the other filters, because the broker may still hold
+     * messages from before those changed.
+     */
     public static int of(TopicFilter filter) {
         return 1 + Math.floorMod(filter.value().hashCode(), LARGEST);
     }
 
-    /** Marks the copies of a {@link RetainedReplay}. */
+    /** The identifier that marks the retained messages which a {@link RetainedReplay} has requested. */
     public static int ofReplay(TopicFilter filter) {
         return 1 + (of(filter) + LARGEST / 2) % LARGEST;
     }

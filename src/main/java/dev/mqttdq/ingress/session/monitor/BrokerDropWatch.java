@@ -33,7 +33,10 @@ public final class BrokerDropWatch {
     /** mosquitto's counter. */
     public static final String TOPIC = "$SYS/broker/publish/messages/dropped";
 
-    /** mosquitto withdraws an unchanged counter after a minute. This topic shows that the next change will arrive. */
+    /**
+     * The topic that identifies mosquitto. mosquitto withdraws an unchanged counter after a minute, so this topic shows
+     * that the next change of the counter will arrive.
+     */
     private static final String VERSION_TOPIC = "$SYS/broker/version";
 
     private static final TopicFilter EMQX_COUNTERS =
@@ -41,15 +44,18 @@ public final class BrokerDropWatch {
 
     private static final int DEFAULT_BROKER_QUEUE = 1_000;
 
-    /** EMQX publishes its counter once a minute. */
+    /** How long to wait for a counter before reporting that there is none. EMQX publishes its counter once a minute. */
     private static final int COUNTER_TIMEOUT_SECONDS = 75;
 
-    /** mosquitto offers a changed counter for a minute. The longer interval saves traffic on a remote link. */
+    /**
+     * The intervals for polling mosquitto's counter, which it offers for a minute after a change. The longer interval
+     * saves traffic on a remote link.
+     */
     private static final int LOCAL_POLL_SECONDS = 5;
 
     private static final int REMOTE_POLL_SECONDS = 30;
 
-    /** A session that receives nothing has lost nothing. */
+    /** Polling stops after this long without a message, because a session that receives nothing has lost nothing. */
     private static final int MAX_IDLE_POLL_SECONDS = 120;
 
     private static final int SEND_RETAINED = 0;
@@ -122,7 +128,7 @@ public final class BrokerDropWatch {
         return source.profile() != null && source.profile().isHosted();
     }
 
-    /** Call it after the session's own filters were granted. */
+    /** Starts to read the counters on this connection. Call it after the session's own filters were granted. */
     public void subscribe(SubscribingConnection subscribed, boolean sessionPresent) {
         connection = subscribed;
         resumed = sessionPresent;
@@ -147,7 +153,7 @@ public final class BrokerDropWatch {
         }
     }
 
-    /** The counter of one server says nothing about that of another. */
+    /** Forgets what is known about the broker, because the counter of one server says nothing about that of another. */
     public void serverChanged() {
         forgetBroker();
         requests.forgetGrants();
@@ -175,7 +181,10 @@ public final class BrokerDropWatch {
         return isMosquitto || TOPIC.equals(counterFilter);
     }
 
-    /** The bridge's own subscription delivers such a topic, and a second one would duplicate its messages. */
+    /**
+     * Whether the bridge's own filters match this one. A second subscription would then duplicate the bridge's
+     * messages.
+     */
     private boolean isForwarded(String filter) {
         return subscription.wanted().filter().overlaps(TopicFilters.of(filter));
     }
@@ -231,7 +240,8 @@ public final class BrokerDropWatch {
 
     /** Call it once a second while connected. */
     public void check(long received) {
-        // A full queue drains at once, but may span two checks.
+        // Half of a default queue within one check counts as a burst, because a full queue arrives at once, but may
+        // span two checks.
         hadBurst |= received - receivedAtCheck >= DEFAULT_BROKER_QUEUE / 2;
         idleSeconds = received == receivedAtCheck ? Math.min(idleSeconds + 1, MAX_IDLE_POLL_SECONDS) : 0;
         receivedAtCheck = received;
@@ -242,7 +252,8 @@ public final class BrokerDropWatch {
         if (readerFails && secondsSinceCounter == COUNTER_TIMEOUT_SECONDS) {
             counterFilter = null;
         }
-        // Nobody has asked to watch a remote, so its missing counter matters only after a suspected overflow.
+        // At a remote without watch_drops, a missing counter is reported only after a suspected overflow, because
+        // nobody has asked to watch it.
         boolean matters = source.isLocal() || source.watchDrops() || suspectsOverflow();
         if (isObservable() || !matters) {
             monitor.registry().clear(WarningKind.LOSS_UNOBSERVABLE);
@@ -256,7 +267,10 @@ public final class BrokerDropWatch {
         }
     }
 
-    /** Both requests leave together, so that hardly any disconnect can come between them. */
+    /**
+     * Reads mosquitto's retained counter by subscribing and unsubscribing. Both requests are sent together, so that a
+     * disconnect can hardly leave the subscription in the session.
+     */
     private void pollIfDue() {
         SubscribingConnection polled = connection;
         secondsSincePoll = Math.min(secondsSincePoll + 1, REMOTE_POLL_SECONDS);
@@ -277,7 +291,10 @@ public final class BrokerDropWatch {
         });
     }
 
-    /** Hundreds of queues may be waiting for their next message, and each has a session. */
+    /**
+     * The interval between two polls. An idle session polls less often, because hundreds of queues may be waiting for
+     * their next message, and each has a session.
+     */
     private int pollSeconds() {
         return source.isLocal() && idleSeconds < REMOTE_POLL_SECONDS ? LOCAL_POLL_SECONDS : REMOTE_POLL_SECONDS;
     }
@@ -323,7 +340,7 @@ public final class BrokerDropWatch {
             boolean emqx = !topic.equals(TOPIC);
             counterFilter = emqx ? EMQX_COUNTERS.value() : TOPIC;
             compare(emqx ? topic.split("/", -1)[2] : "", Long.parseLong(text), received);
-            // The counter replaces this guess.
+            // Clear the warning that only guessed at drops from the traffic, because the counter shows them.
             monitor.registry().clear(WarningKind.BROKER_BACKLOG);
         }
     }
@@ -345,7 +362,8 @@ public final class BrokerDropWatch {
         } else if (!createdSession) {
             report(dropped, mayHaveOverflowed, " since it started, possibly while this service was stopped");
         } else if (mayHaveOverflowed && (node.isEmpty() || hadBacklog())) {
-            // mosquitto publishes its counter when it changes, but EMQX repeats one of any age.
+            // This is the first reading in a new session. mosquitto publishes its counter when it changes, but EMQX
+            // repeats one of any age, so EMQX's counts only if there was a backlog.
             report(dropped, true, " since it started");
         }
         baselines.put(subscription.targetClientId(), node, count);

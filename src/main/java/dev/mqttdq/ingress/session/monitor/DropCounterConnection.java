@@ -24,11 +24,16 @@ import java.util.function.Consumer;
  * loop.
  *
  * <p>A broker may replace client IDs with the user name, and a clean start would then destroy the source session. The
- * first connection therefore asks for a persistent session under a new ID, which must not be present.
+ * first connection is therefore a <i>test</i>: it asks for a persistent session under a new client ID. If the broker
+ * reports that session as present, it is the source's, and this class gives up.
  */
 final class DropCounterConnection implements ConnectionListener<SubscribingConnection> {
 
-    /** The takeover can close the source's connection before the test has its CONNACK. A link cut does that too. */
+    /**
+     * After this many tests during which the source was disconnected, the broker is assumed to treat both as one
+     * client. Its takeover can close the source's connection before the test has its CONNACK, but a single network
+     * outage looks the same.
+     */
     private static final int MAX_INTERRUPTED_TESTS = 2;
 
     private final BrokerSettings source;
@@ -48,7 +53,7 @@ final class DropCounterConnection implements ConnectionListener<SubscribingConne
             LocalSubscription subscription, String filter, ClientRuntime runtime, Consumer<InboundPublish> counters) {
         source = subscription.source();
         network = runtime.network();
-        // The previous client ID may be revoked after a handover.
+        // Derive it from the target client ID, because the previous one may be revoked after a handover.
         clientIdPrefix = SessionEntries.clientId(subscription.targetClientId()) + "-sys-";
         clientId = newClientId();
         requests = new DropCounterRequests(List.of(filter), runtime.loop());
@@ -73,7 +78,7 @@ final class DropCounterConnection implements ConnectionListener<SubscribingConne
         return clientIdPrefix + Integer.toHexString(network.random().nextInt());
     }
 
-    /** Whether the broker would take a second connection for the source's. */
+    /** Whether a second connection is impossible, because the broker would treat it as the source session's own. */
     boolean isImpossible() {
         return sharesSession
                 || interruptedTests >= MAX_INTERRUPTED_TESTS
@@ -105,7 +110,10 @@ final class DropCounterConnection implements ConnectionListener<SubscribingConne
         forgetTest();
     }
 
-    /** An unfinished test may have left a session, which the next one would find. */
+    /**
+     * Picks a new client ID if the test is unfinished. That test may have left a session, which the next one would
+     * mistake for the source's.
+     */
     private void forgetTest() {
         if (!tested) {
             clientId = newClientId();

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Subscribes to the {@code $SYS} filters of a {@link BrokerDropWatch}, one at a time. Some brokers deny a filter by
- * closing the connection, which only a reason code or repetition tells from a bad link. A denied filter is not
- * requested again for an hour, and then only on a new connection. Belongs to the session's loop.
+ * closing the connection, which differs from a bad link only by a reason code or by happening repeatedly. A denied
+ * filter is not requested again for an hour, and then only on a new connection. Belongs to the session's loop.
  */
 final class DropCounterRequests {
 

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 /** Compares what the source broker grants with what was requested, and reports the differences. */
 public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor) {
 
-    /** With only its queue limit raised, EMQX loses the whole session instead of the excess. */
+    /**
+     * Ends the advice to raise a queue limit. If only that limit is raised, EMQX loses the whole session instead of the
+     * excess.
+     */
     private static final String EMQX_CAVEAT = ". With EMQX, also set force_shutdown.enable = false";
 
     /**
@@ -87,7 +90,10 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         }
     }
 
-    /** A primary server without persistence loses the session whenever it fails, so this is only a notice. */
+    /**
+     * Reports that the primary server did not have the session on the return from a fallback server. This is only a
+     * notice, because a server without persistence loses the session whenever it fails.
+     */
     public void primaryLacksSession() {
         Warning lost = WarningKind.SESSION_LOST.with(
                 "the primary server of %s did not have the session '%s', so messages published there before the return are missed"
@@ -96,7 +102,10 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
         warnings().raise(lost.asNotice());
     }
 
-    /** Nobody asked for the default, so its reduction does not degrade the status. */
+    /**
+     * Warns that the broker has shortened the session expiry. If the user has kept the default, that is only a notice,
+     * and does not degrade the status.
+     */
     private void expiryReduced(Duration granted) {
         BrokerSettings source = subscription.source();
         Warning reduced = WarningKind.SESSION_EXPIRY_REDUCED.with(
@@ -230,8 +239,8 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     /**
-     * The warning does not degrade the status, because a broker with an unlimited queue looks the same and loses
-     * nothing.
+     * Warns that the broker has delivered a long burst at its in-flight limit. The warning does not degrade the status,
+     * because a broker with an unlimited queue looks the same and loses nothing.
      */
     public void windowSaturated(int ceiling) {
         if (!warnings().isActive(WarningKind.BROKER_BACKLOG)) {

@@ -14,7 +14,7 @@ public final class ResumedBacklog {
 
     private static final List<Integer> COMMON_LIMITS = List.of(1_000, 2_048);
 
-    /** Allows for messages that were in flight. */
+    /** How far a burst may exceed a limit and still match it. This allows for messages that were in flight. */
     private static final int TOLERANCE = 150;
 
     private static final int QUIET_PER_SECOND = 25;
@@ -22,7 +22,9 @@ public final class ResumedBacklog {
     /** Above this rate, the variation of live traffic hides the length of the burst. */
     private static final int MAX_LIVE_PER_SECOND = 500;
 
-    /** The error of the estimate grows with time. */
+    /**
+     * Amid live traffic, a burst is judged only within this time, because the error of the estimate grows with time.
+     */
     private static final int MAX_LIVE_SECONDS = 15;
 
     private static final int STEADY_SECONDS = 3;
@@ -33,7 +35,7 @@ public final class ResumedBacklog {
     private long resumedAtNanos;
     private boolean measuring;
 
-    /** @param received the total number of messages so far, here and below */
+    /** @param received the total number of messages received so far, as in {@link #sample} */
     public void disconnected(long received) {
         atDisconnect = received;
         previous = received;

@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves how old the messages of a session can be, for a bridge with a {@code deadline}.
+ * Proves how old the messages of a session can be, for a bridge with a {@code deadline}. A <i>proof</i> is a moment
+ * before which no message that is still to come can have reached the broker.
  *
  * <p>A broker sends a message as soon as its in-flight window has room, and answers a ping in order. If the window had
  * room at the response, every later message thus reached the broker after the ping was sent. Without such a proof, the
@@ -28,13 +29,18 @@ public final class SourceDeadline {
 
     private static final int PINGS_PER_DEADLINE = 6;
 
-    /** A broker may answer a ping while it is still loading the backlog of a resumed session. */
+    /**
+     * The delay of the first ping, because a broker may answer a ping while it is still loading the backlog of a
+     * resumed session.
+     */
     private static final Duration FIRST_PING = Duration.ofSeconds(1);
 
-    /** The delay of a ping whose predecessor has left something in doubt. */
+    /** The delay of the next ping if the last one gave no complete proof. */
     private static final Duration NEXT_PING = Duration.ofMillis(200);
 
-    /** A resumed session needs this long for its first proof, and for the rounding of the expiry. */
+    /**
+     * The part of the deadline that a resumed session needs for its first proof, and for the rounding of the expiry.
+     */
     private static final Duration TIME_TO_RESUME = Duration.ofSeconds(5);
 
     private static final Duration MIN_PING_TIMEOUT = Duration.ofSeconds(3);
@@ -57,10 +63,13 @@ public final class SourceDeadline {
     /** The same for a message that was in flight at that proof, which the broker may deliver again. */
     private volatile @Nullable Moment earliestRedelivery;
 
-    /** Before MQTT 5, each SUBSCRIBE queues the retained messages. They can outlast its connection. */
+    /**
+     * Whether the session may deliver retained messages of any age. Before MQTT 5, each SUBSCRIBE queues them, and they
+     * can outlast its connection.
+     */
     private volatile boolean hasRetainedCopies;
 
-    // These describe the current connection.
+    // The following fields describe the current connection.
     private boolean hasProof;
     private long lastProofNanos;
     private @Nullable SubscribingConnection connection;
@@ -91,7 +100,10 @@ public final class SourceDeadline {
         this.onProof = onProof;
     }
 
-    /** The longest wait between two connection attempts. Commands are lost until the next one. */
+    /**
+     * The longest wait between two connection attempts. It is short, because the commands that are published until the
+     * next attempt can be lost.
+     */
     public Duration maxReconnectDelay() {
         return Collections.max(List.of(Duration.ofSeconds(1), deadline.dividedBy(10)));
     }
@@ -110,7 +122,8 @@ public final class SourceDeadline {
      */
     public boolean needsCleanStart() {
         if (!isProvenWithin(resumable)) {
-            // The decision must outlast a step back of the system clock, because the CONNECT may go unanswered.
+            // Forget the proof, so that a step back of the system clock cannot make it valid again. The CONNECT that
+            // discards the session may go unanswered, and then has to be repeated.
             earliestArrival = null;
         }
         return earliestArrival == null;
@@ -146,7 +159,8 @@ public final class SourceDeadline {
         Moment sentAt = runtime.now();
         long sentAtNanos = runtime.loop().nanoTime();
         pingSentAtNanos = sentAtNanos;
-        // An unacknowledged message from before the last proof can fill a window below the assumed size.
+        // The broker's window may be smaller than assumed. If a message from before the last proof is still
+        // unacknowledged, it alone may fill the window, so the ping proves nothing.
         boolean storageIsStuck = oldestUnacknowledged
                 .get()
                 .filter(since -> since - lastProofNanos <= 0)
@@ -156,11 +170,13 @@ public final class SourceDeadline {
                 pingSentAtNanos = null;
                 roundTrip = Duration.ofNanos(runtime.loop().nanoTime() - sentAtNanos);
                 boolean windowHadRoom = inflight < minWindow && !storageIsStuck;
-                // mosquitto 2.0.11 widens its window during a burst, and narrows it again afterwards.
+                // Remember a wider window only while the connection is busy, because mosquitto 2.0.11 widens its window
+                // during a burst, and narrows it again afterwards.
                 boolean busy = inflight >= assumedWindow;
                 minWindow = busy ? Math.max(minWindow, inflight) : assumedWindow;
                 Duration delay = NEXT_PING;
-                // After a longer gap, a wrong guess at the window could let messages of any age pass.
+                // Accept a new proof only while the last one is within the deadline. After a longer gap, a wrong guess
+                // at the window could let messages of any age pass.
                 if (windowHadRoom && isProvenWithin(deadline)) {
                     boolean coversRedeliveries = hasProof || inflight == 0;
                     prove(sentAt, inflight);
@@ -177,7 +193,8 @@ public final class SourceDeadline {
         if (inflight == 0) {
             earliestRedelivery = pingSentAt;
         } else if (hasProof) {
-            // They have all arrived since the last proof. Before the first, some may be redeliveries themselves.
+            // The messages in flight have all arrived since the last proof, so that proof applies to their
+            // redeliveries. Before the first proof, some may be redeliveries themselves.
             earliestRedelivery = earliestArrival;
         }
         earliestArrival = pingSentAt;
@@ -195,8 +212,9 @@ public final class SourceDeadline {
             return new RemoteException(
                     Reason.TIMEOUT, "timeout: the messages at " + source.displayName() + " may exceed the deadline");
         }
-        // The keep-alive would notice a dead connection only when it is too late to resume the session. But the ping
-        // may only be queued behind an upload, so the connection is kept until shortly before that.
+        // Give up on an overdue ping, because the keep-alive would notice a dead connection only when it is too late to
+        // resume the session. But the ping may only be queued behind an upload, so the connection is kept until shortly
+        // before that.
         Duration timeout = Collections.max(List.of(MIN_PING_TIMEOUT, roundTrip.multipliedBy(3)));
         boolean overdue = pingSentAtNanos != null && runtime.loop().nanoTime() - pingSentAtNanos > timeout.toNanos();
         boolean hasTime = isProvenWithin(resumable.minus(maxReconnectDelay()).minusSeconds(1));

@@ -36,7 +36,10 @@ public final class SourceMonitor {
     /** Whether the messages of a {@code $queue/} filter look like those of a real queue. Absent until one arrives. */
     private final Map<TopicFilter, Boolean> realQueues = new HashMap<>();
 
-    /** Sessions that were lost before that was known. */
+    /**
+     * The sessions that were lost before it was known whether the filters read real queues, which would have kept the
+     * messages.
+     */
     private long sessionsInDoubt;
 
     /** Whether the source has refused the credentials since the last connection. It outlasts a rebuild. */
@@ -87,7 +90,10 @@ public final class SourceMonitor {
         echoes++;
     }
 
-    /** This is only logged, because a broker that rewrites topics looks the same. */
+    /**
+     * Logs that a message with this site's tag was skipped although it has another topic. It raises no warning, because
+     * it may be a real echo whose topic a broker has rewritten.
+     */
     public synchronized void echoOnOtherTopic(String topic) {
         echoWarnings.warn(
                 log,
@@ -105,12 +111,20 @@ public final class SourceMonitor {
                         .allMatch(filter -> filter.brokerQueue().isPresent() && realQueues.getOrDefault(filter, true));
     }
 
-    /** The next messages show whether this was a loss. */
+    /**
+     * Notes that the session of {@code $queue/} filters was lost. The next messages show whether the broker has real
+     * queues, in which case no message was lost.
+     */
     synchronized void sessionOfQueuesLost() {
         sessionsInDoubt++;
     }
 
-    /** @param real whether a message of this filter can only have come from a queue, which is proof */
+    /**
+     * Records what a message reveals about a {@code $queue/} filter, and counts the lost sessions if it is no real
+     * queue.
+     *
+     * @param real whether the message can only have come from a queue. One such message settles the question.
+     */
     public synchronized void queueObserved(TopicFilter filter, boolean real) {
         if (!realQueues.merge(filter, real, Boolean::logicalOr) && sessionsInDoubt > 0) {
             sessionsLost += sessionsInDoubt;
@@ -133,7 +147,10 @@ public final class SourceMonitor {
         return deadlineGaps;
     }
 
-    /** A bridge with a deadline has subscribed in a new session, after it has discarded the old one. */
+    /**
+     * Reports the period in which messages may have been missed. Call it when a bridge with a deadline has discarded
+     * its session and subscribed in a new one.
+     */
     public synchronized void sessionDiscarded(BrokerSettings source, Moment now) {
         Instant end = Instant.ofEpochMilli(now.systemMillis());
         Instant shownEnd = end.plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
@@ -174,7 +191,10 @@ public final class SourceMonitor {
         warnings.raise(WarningKind.MESSAGE_DISCARDED, message, advice);
     }
 
-    /** Shows one refusal at the listener, which logs it. Null clears that. */
+    /**
+     * Shows a refusal at the listener as a warning, or clears that warning if it is null. The listener logs the refusal
+     * itself.
+     */
     public synchronized void clientRefused(@Nullable Warning refusal) {
         if (refusal != null) {
             warnings.raise(refusal);
@@ -186,7 +206,10 @@ public final class SourceMonitor {
         }
     }
 
-    /** @param fullBridge holds up publishers that also publish to this bridge or queue; null if none does */
+    /**
+     * @param fullBridge the bridge that holds up publishers which also publish to this bridge or queue; null if none
+     *     does
+     */
     public void publishersBlockedBy(@Nullable String fullBridge) {
         if (fullBridge == null) {
             warnings.clear(WarningKind.PUBLISHERS_BLOCKED);
@@ -200,7 +223,7 @@ public final class SourceMonitor {
         }
     }
 
-    /** Like {@link #publishersBlockedBy}, which also clears it. */
+    /** Like {@link #publishersBlockedBy}, for a full message queue. That method also clears this warning. */
     public void publishersBlockedByQueue(String queue) {
         warnings.raise(
                 WarningKind.PUBLISHERS_BLOCKED,
@@ -208,7 +231,10 @@ public final class SourceMonitor {
                 "Add consumers to queue " + queue + ", raise its limits, or remove its when_full");
     }
 
-    /** @param bridges have not subscribed to the topics that move to them; none clears the warning */
+    /**
+     * @param bridges the bridges that have not yet subscribed to the topics that an edit has moved to them; an empty
+     *     list clears the warning
+     */
     public void moveAwaits(List<String> bridges) {
         if (bridges.isEmpty()) {
             warnings.clear(WarningKind.MOVE_PENDING);
@@ -246,7 +272,10 @@ public final class SourceMonitor {
                 "Give each site its own value of site, such as ${site_id}");
     }
 
-    /** A batch has arrived without its predecessor, and its sender does not ask for receipts. */
+    /**
+     * Warns that a batch is lost: a later one has arrived without it, and its sender does not ask for receipts, so it
+     * will not resend it.
+     */
     public void batchLost(String topic) {
         warnings.raise(
                 WarningKind.BATCH_LOST,
@@ -254,7 +283,10 @@ public final class SourceMonitor {
                 "Set batch.receipts = true at the sender, or enable persistence at the broker");
     }
 
-    /** A sender that waits for receipts does not resend a missing batch, so something else has confirmed it. */
+    /**
+     * Warns that a sender that waits for receipts does not resend a missing batch, which means that another receiver
+     * has confirmed it.
+     */
     public void gapNotResent(String topic) {
         warnings.raise(
                 WarningKind.BATCH_LOST,
@@ -278,7 +310,10 @@ public final class SourceMonitor {
                 "Allow this service to publish below the batch topic; until then the sender keeps resending");
     }
 
-    /** Conditions depend on the settings, so a rebuilt session determines them again. */
+    /**
+     * Clears the warnings about the state of the session. They depend on the settings, so a rebuilt session determines
+     * them again.
+     */
     public void clearConditions() {
         warnings.clearSession();
         clientRefused(null);

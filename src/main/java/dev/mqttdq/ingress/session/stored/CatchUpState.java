@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** What this process has observed about the backlogs at its source brokers. Thread-safe. */
 public final class CatchUpState {
 
-    /** Not stored, because another broker may have the address after a restart. */
+    /**
+     * The servers that still deliver the backlog of a filter after its UNSUBSCRIBE. They are not stored, because
+     * another broker may have the address after a restart.
+     */
     private final Set<String> serversKeepingBacklog = ConcurrentHashMap.newKeySet();
 
     /** When each session was last seen without a backlog at its broker. Outlives a reload, but not a restart. */
@@ -19,7 +22,7 @@ public final class CatchUpState {
         return serversKeepingBacklog.contains(server);
     }
 
-    /** Null if the session may have a backlog. */
+    /** When the session was last seen without a backlog; null if it may have one. */
     public @Nullable Long keptUpAtNanos(String key) {
         return keptUpAtNanos.get(key);
     }

@@ -25,7 +25,10 @@ public final class DropBaselines {
 
     private final StoredProperties byClientId;
 
-    /** A document of its own, so that the other keeps its released format. */
+    /**
+     * The counters of brokers that have one on each node, such as EMQX. They have a document of their own, so that the
+     * other document keeps the format of earlier releases.
+     */
     private final StoredProperties byNode;
 
     DropBaselines(Catalog catalog, String key) {
@@ -43,7 +46,7 @@ public final class DropBaselines {
                         reason));
     }
 
-    /** @param node of a broker that has a counter on each node; otherwise empty */
+    /** @param node the node of a broker that has a counter on each node; otherwise empty */
     public long get(String clientId, String node) {
         String count = document(node).get(key(clientId, node));
         return count != null && COUNT.matcher(count).matches() ? Long.parseLong(count) : UNKNOWN;
@@ -56,7 +59,7 @@ public final class DropBaselines {
 
     public void put(String clientId, String node, long count) {
         if (get(clientId, node) == UNKNOWN) {
-            // Node names can change with each restart of a container.
+            // Limit the entries of a session, because node names can change with each restart of a container.
             nodeKeys(clientId).skip(MAX_NODES - 1).forEach(key -> byNode.put(key, null));
         }
         document(node).putLazily(key(clientId, node), Long.toString(count));

@@ -43,7 +43,7 @@ public final class Grants {
                 Stream.concat(filters().stream(), granted.stream()).toList());
     }
 
-    /** The session is new, or may be. */
+    /** Forgets all grants, because the session is new, or may be. */
     public void clear() {
         suspended = List.of();
         if (store.exists(subscription)) {
@@ -51,7 +51,10 @@ public final class Grants {
         }
     }
 
-    /** Call it before a CONNECT. It writes nothing for a session that subscribes on each connection anyway. */
+    /**
+     * Removes the grants from the store, and keeps them in memory. Call it before a CONNECT. It writes nothing for a
+     * session that subscribes on each connection anyway.
+     */
     public void suspend() {
         ProtocolVersion expected = store.usedLegacyProtocol(subscription.clientId())
                 ? ProtocolVersion.V4

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param wanted the messages that the bridge accepts
  * @param clientId the session's key in the {@link SessionEntries}; unique to this instance. See {@link #wireClientId}.
  * @param shareGroup the group of instances that share the messages (MQTT 5.0 section 4.8.2); null for a single instance
- * @param targetClientId differs from {@code clientId} until a {@code SessionHandover} has finished
+ * @param targetClientId the key that the current settings call for. It differs from {@code clientId} until a
+ *     {@code SessionHandover} has drained the old session.
  */
 public record LocalSubscription(
         String bridge,
@@ -86,7 +87,7 @@ public record LocalSubscription(
                 bridge, source, wanted, clientId, siteGroup(instance.shareGroup(), source, wanted), target);
     }
 
-    /** The listener has no session, and so no client ID. */
+    /** Describes the built-in listener as a source. It has no session, and so no client ID. */
     public static LocalSubscription ofListener(String name, BrokerSettings listener, Selection wanted) {
         return new LocalSubscription(name, listener, wanted, "", null);
     }
@@ -117,7 +118,11 @@ public record LocalSubscription(
                 .findFirst();
     }
 
-    /** After a rename, only the start of the ID can be compared. Otherwise a shortened prefix is recognized too. */
+    /**
+     * Whether a stored client ID has the configured prefix. If it ends with the bridge's name, the whole part before
+     * that must match, which also recognizes a shortened prefix. After a rename, only the start of the ID can be
+     * compared.
+     */
     private static boolean hasCurrentPrefix(String clientId, String bridge, BrokerSettings source) {
         String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
         return clientId.startsWith(prefix(source) + bridge)
@@ -125,7 +130,10 @@ public record LocalSubscription(
                         && !clientId.matches(".*" + Pattern.quote(suffix) + "(-[0-9a-f]{8})?(-\\d+)?"));
     }
 
-    /** Each site needs every message of a remote source, so only the instances of one site may share a group. */
+    /**
+     * The name of the share group, made unique to this site at a remote source. Each site needs every message there, so
+     * only the instances of one site may share a group.
+     */
     private static @Nullable String siteGroup(@Nullable String group, BrokerSettings source, Selection wanted) {
         String site = source.hasCommonClientIdPrefix() ? wanted.site() : source.clientidPrefix();
         return group == null || source.isLocal() || site == null ? group : group + "." + ClientIdHash.of(site);
@@ -135,7 +143,10 @@ public record LocalSubscription(
         return new LocalSubscription(bridge, source, wanted, other, shareGroup);
     }
 
-    /** Loop prevention relies on user properties, so it rules out the fallback to MQTT 3.1.1. */
+    /**
+     * The connection settings of the session. They rule out the fallback to MQTT 3.1.1 if loop prevention is on,
+     * because that relies on user properties.
+     */
     public ConnectionSettings sessionSettings(Duration expiry) {
         ConnectionSettings settings = ConnectionSettings.ofReceiver(source, wireClientId(), expiry);
         return (wanted.site() == null || !source.link().requireSiteTags()) && wanted.maxHops() == 0
@@ -150,7 +161,10 @@ public record LocalSubscription(
                 .orElse(this);
     }
 
-    /** Includes the remote's name, so that the old session keeps its entry when a bridge changes its source. */
+    /**
+     * The start of the client IDs at this source. It includes the remote's name, so that the old session keeps its
+     * entry when a bridge changes its source.
+     */
     private static String prefix(BrokerSettings source) {
         return source.isLocal() ? source.clientidPrefix() : source.clientidPrefix() + source.name() + ".";
     }
@@ -160,7 +174,10 @@ public record LocalSubscription(
         return wanted.filter().widest();
     }
 
-    /** A filter as it appears in SUBSCRIBE. A broker's queue is shared without a group. */
+    /**
+     * A filter as it appears in SUBSCRIBE, with the {@code $share/} prefix in a cluster. A queue at the broker gets
+     * none, because its consumers share it anyway.
+     */
     public String onWire(TopicFilter one) {
         return shareGroup == null || TopicFilter.isBrokerQueue(one.value())
                 ? one.value()

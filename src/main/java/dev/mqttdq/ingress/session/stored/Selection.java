@@ -27,7 +27,9 @@ public record Selection(
 
     public static final String LOOP_CAUSE = "it was already forwarded max_hops times, which indicates a bridge loop";
 
-    /** Ends the topic on which {@code verify} tests a source broker. Nothing forwards or stores it. */
+    /**
+     * The suffix of the topic on which {@code verify} tests a source broker. Nothing forwards or stores such messages.
+     */
     public static final String PROBE_SUFFIX = "/mqtt-dq-first-hop";
 
     /** Accepts every matching message. */
@@ -49,21 +51,24 @@ public record Selection(
         return excluded.matches(topic) || isInternal(topic);
     }
 
-    /** Whether no bridge forwards the topic. Receipts concern only the two ends of one batched link. */
+    /**
+     * Whether the topic is one that no bridge forwards: that of a test, or of the receipts that concern only the two
+     * ends of one batched link.
+     */
     public static boolean isInternal(String topic) {
         return Receipt.isTopic(topic) || topic.endsWith(PROBE_SUFFIX);
     }
 
     /**
-     * Whether this site has forwarded the message before.
+     * Whether to skip a message because this site has forwarded it before.
      *
-     * @param includeOwn whether to accept such a message, unless it has used up its hops
+     * @param includeOwn whether to accept such a message nevertheless, unless it has reached {@code max_hops}
      */
     public boolean isEcho(MessageProperties properties, byte[] payload, boolean includeOwn) {
         return site != null && Hops.ledThrough(site, properties, payload) && (!includeOwn || isLooping(properties));
     }
 
-    /** Whether a message has used up its hops. */
+    /** Whether a message has already been forwarded {@code max_hops} times. */
     public boolean isLooping(MessageProperties properties) {
         return maxHops > 0 && Hops.of(properties) >= maxHops;
     }

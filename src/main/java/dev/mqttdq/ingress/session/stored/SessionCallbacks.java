@@ -4,7 +4,10 @@ import dev.mqttdq.message.TopicMove;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** How the source sessions reach the managers of bridges and queues, which are in higher packages. Thread-safe. */
+/**
+ * The callbacks by which the source sessions reach the managers of bridges and queues, which are in packages that this
+ * one must not import. Thread-safe.
+ */
 public final class SessionCallbacks {
 
     private volatile BooleanSupplier mayUnsubscribe = () -> true;
@@ -24,7 +27,10 @@ public final class SessionCallbacks {
         moves = finder;
     }
 
-    /** Call it once for each inbound flow, on the thread that creates it. */
+    /**
+     * Finds the topics that an edit has moved from this subscription to other bridges. Call it once for each inbound
+     * flow, on the thread that creates it.
+     */
     public TopicMove beginMove(LocalSubscription subscription) {
         return subscription.source().isListener() ? TopicMove.NONE : moves.apply(subscription);
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SessionEntries {
 
-    /** MQTT does not allow it in a client ID. */
+    /** Separates the client ID from the bridge's name in a key. MQTT does not allow this character in a client ID. */
     private static final char SEPARATOR = '\0';
 
     private static final String SHARED_SUFFIX = ".shared";
@@ -33,7 +33,10 @@ public final class SessionEntries {
     private final StoredProperties main;
     private final StoredProperties shared;
 
-    /** The lifecycle looks up every bridge and queue in each pass, while their sessions change the entries. */
+    /**
+     * An index of the keys by bridge. It avoids a scan of all entries for every bridge and queue in each pass of the
+     * lifecycle manager, during which their sessions also change the entries.
+     */
     private final Map<String, Set<String>> keysByBridge = new HashMap<>();
 
     private long indexedModifications = -1;
@@ -86,7 +89,8 @@ public final class SessionEntries {
         } else {
             stored.put(key, after);
         }
-        // After any other change, the next lookup rebuilds the index.
+        // Update the index in place if this is the only change since it was built. After any other change, the next
+        // lookup rebuilds it.
         boolean keepsBridge =
                 before == null || SessionEntry.decode(before).bridge().equals(entry.bridge());
         boolean isOnlyChange = !after.equals(before) && modifications() == indexedModifications + 1;
@@ -131,7 +135,10 @@ public final class SessionEntries {
         keysByBridge.computeIfAbsent(entry.bridge(), bridge -> new TreeSet<>()).add(key);
     }
 
-    /** Whether a change only adds a session or grants. If a crash undoes it, the session just subscribes again. */
+    /**
+     * Whether a change only adds a session or granted filters. Such a change may be written lazily: if a crash undoes
+     * it, the session just subscribes again.
+     */
     private static boolean onlyAdds(@Nullable String before, SessionEntry after) {
         return before == null || before.equals(after.revoking(any -> true).encode());
     }
@@ -149,7 +156,11 @@ public final class SessionEntries {
         return shared.retry() && mainSaved;
     }
 
-    /** Whether all changes are durable. A shared catalog writes later, and must not be retried by a former owner. */
+    /**
+     * Retries a failed write, and returns whether all changes are durable. With a shared catalog it does neither and
+     * returns true, because that catalog writes asynchronously, and an instance that no longer owns the session must
+     * not retry.
+     */
     boolean ensureSaved() {
         return catalog.isShared() || retry();
     }

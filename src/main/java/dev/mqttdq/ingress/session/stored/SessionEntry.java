@@ -25,7 +25,10 @@ record SessionEntry(String server, String bridge, List<Filter> filters) {
      */
     record Filter(String grant, String onWire) {
 
-        /** Every release sees a difference to the configured QoS in this, and subscribes again. */
+        /**
+         * The start of the line of a filter that is not granted. Every release, old or new, reads it as differing from
+         * the configured QoS, and so subscribes again.
+         */
         private static final String UNCONFIRMED = "? ";
 
         static Filter granted(Qos qos, String onWire) {
@@ -68,7 +71,7 @@ record SessionEntry(String server, String bridge, List<Filter> filters) {
         return String.join("\n", lines);
     }
 
-    /** Accepts any text, so that a damaged entry affects only its own session. */
+    /** Parses an entry. It accepts any text, so that a damaged entry affects only its own session. */
     static SessionEntry decode(String text) {
         List<String> lines = text.lines().toList();
         String server = lines.size() > SERVER_LINE ? lines.get(SERVER_LINE) : "";

@@ -21,15 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which stored sessions were created under another node name, and so may belong to another site. Nothing is
- * written unless the name changes. Thread-safe.
+ * Records which stored broker sessions were created under another node name, their <i>owner</i>. If this data directory
+ * is a copy, those sessions belong to the original site (see {@link NameChange}). Nothing is written unless the name
+ * changes. Thread-safe.
  */
 public final class SessionOwners {
 
     private static final Logger log = LoggerFactory.getLogger(SessionOwners.class);
     private static final int VERSION = 1;
 
-    /** The entry with the owner of all sessions that are not listed. No session has an empty key. */
+    /** The key of the entry that names the owner of all sessions that are not listed. No session has an empty key. */
     private static final String UNLISTED = "";
 
     /** The owner of a session that the operator has left to the original site. */
@@ -43,7 +44,10 @@ public final class SessionOwners {
                 catalog, key, VERSION, reason -> log.warn("Cannot save the owners of the broker sessions: {}", reason));
     }
 
-    /** Call it before any session is used. */
+    /**
+     * Records the former name as the owner of the existing sessions if the node name has changed. Call it before any
+     * session is used.
+     */
     void follow(ActiveConfiguration active, Set<String> sessions) {
         NameChange change = active.nameChange();
         if (change == null) {
@@ -82,7 +86,10 @@ public final class SessionOwners {
         return answer == null || answer == Answer.RENAMED;
     }
 
-    /** Whether a stored text becomes the current one if this node's name replaces some occurrences of the session's. */
+    /**
+     * Whether the stored text turns into the current one when this node's name replaces some occurrences of the name of
+     * the session's owner.
+     */
     public boolean differByName(String key, String stored, String current) {
         String former = formerName(key);
         if (former == null) {
@@ -95,7 +102,10 @@ public final class SessionOwners {
                 .collect(Collectors.joining(either)));
     }
 
-    /** The source with the session's user name. mosquitto deletes the queued messages that a new user may not read. */
+    /**
+     * The source's settings with the user name that the session had under the former node name. The session must be
+     * drained with that name, because mosquitto deletes the queued messages that a new user may not read.
+     */
     public BrokerSettings formerLogin(String key, BrokerSettings source) {
         String former = formerName(key);
         if (former == null
@@ -107,7 +117,10 @@ public final class SessionOwners {
                 BrokerSettings.class, source, Map.of("username", template.replace(SitePlaceholders.NODE, former)));
     }
 
-    /** A client ID that differs from that of the former name. Call it only after a name change. */
+    /**
+     * Makes a client ID that differs from this one of the former name, by adding a hash of the present name. Call it
+     * only after a name change.
+     */
     public String besides(String key) {
         return key + "-" + ClientIdHash.of(configuration().nodeName());
     }
@@ -117,7 +130,10 @@ public final class SessionOwners {
         owners.put(key, ORIGINAL);
     }
 
-    /** The session has ended, or continues under this node's name. */
+    /**
+     * Removes the record of a session's former owner, because the session has ended, or continues under this node's
+     * name.
+     */
     public void release(String key) {
         if (formerName(key) != null) {
             owners.put(key, null);

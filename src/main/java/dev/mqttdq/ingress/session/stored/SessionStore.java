@@ -61,15 +61,16 @@ public final class SessionStore {
     private final SessionCallbacks callbacks = new SessionCallbacks();
 
     /**
-     * Bridge names by session key, for each server and client ID. A copy, because I/O threads must not wait for the
-     * catalog.
+     * For each server and client ID that several bridges share, their names by session key. It is a copy in memory,
+     * because I/O threads must not wait for the catalog.
      */
     private volatile Map<List<String>, Map<String, String>> sharedSessions = Map.of();
 
     public SessionStore(Catalog catalog, String key) {
         owners = new SessionOwners(catalog, key + ".owners");
         dropBaselines = new DropBaselines(catalog, key);
-        // A session works without its entry; only a later change of its filter might not be noticed.
+        // A failed save is only logged. A session works without its entry; only a later change of its filter might not
+        // be noticed.
         Consumer<String> onFailure = reason -> {
             log.warn("Cannot save the broker sessions: {}", reason);
             callbacks.saveFailed();
@@ -139,12 +140,18 @@ public final class SessionStore {
                 .anyMatch(filter -> filter.startsWith("$share/") && own.contains(filter));
     }
 
-    /** Protects the sessions of a former node name. Call it before any session is used. */
+    /**
+     * Marks the sessions of a former node name, so that they are not drained or ended while they may be another site's.
+     * Call it before any session is used.
+     */
     public synchronized void followNodeName(ActiveConfiguration configurations) {
         owners.follow(configurations, entries.names());
     }
 
-    /** Lets many sessions share the writes of harmless changes; see {@link StoredProperties#deferWith}. */
+    /**
+     * Delays the writes of changes that a crash may safely undo, so that many sessions share one write; see
+     * {@link StoredProperties#deferWith}.
+     */
     public void deferWritesWith(Executor delayed) {
         entries.deferWith(delayed);
         dropBaselines.deferWith(delayed);
